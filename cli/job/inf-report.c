@@ -661,7 +661,8 @@ print_plan_warnings (const InfPlanView *plan, gboolean shows_all)
 void
 inf_job_report_software_warnings (const InfSoftwareView *software)
 {
-  g_autofree char *text = inf_notices_explain (software->notices, INF_TOPIC_SOFTWARE, INF_CAUSE_STYLE_TERMINAL);
+  g_autofree char *text
+      = inf_notices_explain (software->notices, INF_TOPIC_SOFTWARE, INF_CAUSE_STYLE_TERMINAL);
 
   if (*text)
     inf_terminal_message ("%s", text);

@@ -147,7 +147,8 @@ apply_script (InfJobSpec *spec, const char *working_dir, GError **error)
   inf_set_string (&spec->working_dir, g_strdup (working_dir));
   if (!inf_job_script_apply (spec, spec->program, notices, error))
     return FALSE;
-  g_autofree char *text = inf_notices_explain (notices, INF_TOPIC_SUBMISSION, INF_CAUSE_STYLE_TERMINAL);
+  g_autofree char *text
+      = inf_notices_explain (notices, INF_TOPIC_SUBMISSION, INF_CAUSE_STYLE_TERMINAL);
   if (*text)
     inf_terminal_message ("%s", text);
   return TRUE;

@@ -12,12 +12,12 @@ G_DECLARE_FINAL_TYPE (InfJobDraft, inf_job_draft, INF, JOB_DRAFT, InfItem)
 /* The contents of the form for one kind of job. */
 typedef struct
 {
-  GHashTable *values;      /* field to text */
-  GListStore *inputs;      /* InfInputItem */
-  char **environment;      /* of this app, or of the job that is being edited */
-  char *loaded_program;    /* as it was loaded, whatever its text would mean; or NULL */
-  char *script_problem;    /* why the program, a job script, cannot run; or NULL */
-  char *ignored_directives;     /* as sentences, or NULL */
+  GHashTable *values;       /* field to text */
+  GListStore *inputs;       /* InfInputItem */
+  char **environment;       /* of this app, or of the job that is being edited */
+  char *loaded_program;     /* as it was loaded, whatever its text would mean; or NULL */
+  char *script_problem;     /* why the program, a job script, cannot run; or NULL */
+  char *ignored_directives; /* as sentences, or NULL */
   gboolean is_loaded;      /* from a job file, a job script or another job, and only for that job */
   GHashTable *file_values; /* field to text, as loaded for a job file; otherwise empty */
 } InfJobForm;

@@ -91,6 +91,9 @@ inf_job_file_open_finish (GAsyncResult *result, char **ret_notice, GError **erro
   InfJobSpec *spec = g_task_propagate_pointer (G_TASK (result), error);
 
   if (spec)
-    *ret_notice = inf_notices_find_topic (opening->notices, INF_TOPIC_SUBMISSION) ? inf_notices_explain (opening->notices, INF_TOPIC_SUBMISSION, INF_CAUSE_STYLE_SENTENCE) : NULL;
+    *ret_notice = inf_notices_find_topic (opening->notices, INF_TOPIC_SUBMISSION)
+                      ? inf_notices_explain (opening->notices, INF_TOPIC_SUBMISSION,
+                                             INF_CAUSE_STYLE_SENTENCE)
+                      : NULL;
   return spec;
 }

@@ -115,7 +115,8 @@ show_preview (InfSoftwareRow *self, const InfPreviewView *preview)
   if (*variables)
     add_row (self, _ ("Environment Variables"), variables);
   g_string_append (summary, size);
-  g_autofree char *notices = inf_notices_explain (preview->software.notices, INF_TOPIC_SOFTWARE, INF_CAUSE_STYLE_SENTENCE);
+  g_autofree char *notices = inf_notices_explain (preview->software.notices, INF_TOPIC_SOFTWARE,
+                                                  INF_CAUSE_STYLE_SENTENCE);
   if (*notices)
     {
       self->problem = g_steal_pointer (&notices);

@@ -376,9 +376,8 @@ stop_session (InfConnector *self)
   if (self->departure.is_stopping)
     return;
   self->departure.is_stopping = TRUE;
-  inf_session_stop_async (self->session, "was disconnected by its owner",
-                          INF_SESSION_STOP_TIMEOUT_MS, self->departure.is_leaving_grid,
-                          on_session_stopped, g_object_ref (self));
+  inf_session_stop_async (self->session, INF_CAUSE_HOST_DISCONNECTED, INF_SESSION_STOP_TIMEOUT_MS,
+                          self->departure.is_leaving_grid, on_session_stopped, g_object_ref (self));
 }
 
 static void
@@ -404,7 +403,7 @@ on_departure_timer (gpointer user_data)
   InfConnector *self = user_data;
 
   /* A suspended job might not finish for a day. */
-  inf_suspender_stop_frozen (self->session->suspender, "the host was disconnected by its owner");
+  inf_suspender_stop_frozen (self->session->suspender, INF_CAUSE_HOST_DISCONNECTED);
   if (inf_session_is_idle (self->session, TRUE))
     stop_session (self);
   g_signal_emit_by_name (self, "state-changed");

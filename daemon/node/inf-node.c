@@ -328,8 +328,9 @@ on_copies_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
     }
   /* This node may stay away for long, so give submitters time to download their output files. */
   gboolean has_leases = !inf_lease_table_is_idle (session->host->leases);
-  inf_session_stop_async (session, "is shutting down", has_leases ? INF_SESSION_STOP_TIMEOUT_MS : 0,
-                          FALSE, on_session_stopped, g_steal_pointer (&task));
+  inf_session_stop_async (session, INF_CAUSE_HOST_SHUTTING_DOWN,
+                          has_leases ? INF_SESSION_STOP_TIMEOUT_MS : 0, FALSE, on_session_stopped,
+                          g_steal_pointer (&task));
 }
 
 /**

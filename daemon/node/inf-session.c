@@ -255,7 +255,7 @@ inf_session_apply_settings (InfSession *self)
 
 typedef struct
 {
-  const char *cause;
+  InfCauseCode cause;
   guint timeout_ms;
   gboolean is_leaving_grid;
 } Stop;
@@ -287,18 +287,18 @@ on_jobs_stopped (GObject *source, GAsyncResult *result, gpointer task)
 {
   InfSession *self = g_task_get_source_object (task);
   const Stop *stop = g_task_get_task_data (task);
-  g_autofree char *reason = g_strconcat ("the host ", stop->cause, NULL);
 
   /* The session may have been closed in the meantime. */
   if (self->host)
-    inf_host_service_shutdown_async (self->host, reason, stop->timeout_ms, on_host_stopped, task);
+    inf_host_service_shutdown_async (self->host, stop->cause, stop->timeout_ms, on_host_stopped,
+                                     task);
   else
     on_host_stopped (NULL, NULL, task);
 }
 
 /**
  * inf_session_stop_async:
- * @cause: a static phrase for peers that follows this node's name, such as "is shutting down"
+ * @cause: why this node stops, for the submitters of its leases
  * @timeout_ms: how long submitters have to download their output files
  * @is_leaving_grid: whether this node will not return
  *
@@ -306,11 +306,12 @@ on_jobs_stopped (GObject *source, GAsyncResult *result, gpointer task)
  * over the DHT keys, which takes up to a minute. This cannot be undone: close the session next.
  */
 void
-inf_session_stop_async (InfSession *session, const char *cause, guint timeout_ms,
+inf_session_stop_async (InfSession *session, InfCauseCode cause, guint timeout_ms,
                         gboolean is_leaving_grid, GAsyncReadyCallback callback, gpointer user_data)
 {
   GTask *task = g_task_new (session, NULL, callback, user_data);
-  g_autofree char *reason = g_strconcat ("the submitter's node ", cause, NULL);
+  g_autofree char *reason
+      = g_strconcat ("the submitter's node ", inf_cause_code_get_text (cause) + 9, NULL) /* TODO */;
   const Stop stop = { cause, timeout_ms, is_leaving_grid };
 
   g_task_set_task_data (task, g_memdup2 (&stop, sizeof stop), g_free);
@@ -341,7 +342,7 @@ inf_session_stop_clone_async (InfSession *session, GAsyncReadyCallback callback,
         inf_job_queue_cancel_async (session->jobs, job, "this node is a copy of another node", NULL,
                                     NULL);
     }
-  inf_session_stop_async (session, "is a copy of another node", 0, FALSE, callback, user_data);
+  inf_session_stop_async (session, INF_CAUSE_HOST_IS_COPY, 0, FALSE, callback, user_data);
 }
 
 /* Returns: the number of DHT keys that no other online node is known to have */

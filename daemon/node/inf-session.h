@@ -69,7 +69,7 @@ struct _InfSession
 };
 
 InfSession *inf_session_open (const InfSessionParts *parts, GError **error);
-void inf_session_stop_async (InfSession *session, const char *cause, guint timeout_ms,
+void inf_session_stop_async (InfSession *session, InfCauseCode cause, guint timeout_ms,
                              gboolean is_leaving_grid, GAsyncReadyCallback callback,
                              gpointer user_data);
 void inf_session_stop_clone_async (InfSession *session, GAsyncReadyCallback callback,

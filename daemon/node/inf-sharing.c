@@ -56,7 +56,8 @@ apply_verdict (InfSharing *self)
   InfSession *session = inf_connector_get_session (self->connector);
   InfOwnerVerdict verdict = inf_owner_get_verdict (self->owner);
   gboolean is_sharing = verdict.reason == INF_OWNER_SHARING;
-  const char *description = is_sharing ? NULL : inf_owner_reason_describe (verdict.reason);
+  InfCauseCode cause = inf_owner_reason_to_cause (verdict.reason);
+  const char *description = is_sharing ? NULL : inf_cause_code_get_text (cause);
   g_autoptr (GDateTime) now = g_date_time_new_now_local ();
 
   if (!session)
@@ -65,7 +66,7 @@ apply_verdict (InfSharing *self)
                            verdict.hours_end_unix_us);
   if (!is_sharing && pause_stops (self, verdict.reason))
     {
-      inf_host_service_end_all_async (session->host, description, NULL, NULL);
+      inf_host_service_end_all_async (session->host, cause, NULL, NULL);
       inf_suspender_set_paused (session->suspender, INF_SUSPENSION_NONE, 0);
     }
   else

@@ -91,9 +91,9 @@ list_loads (GPtrArray *leases)
 }
 
 static void
-stop_lease (InfSuspender *self, InfHostLease *lease, const char *reason)
+stop_lease (InfSuspender *self, InfHostLease *lease, InfCauseCode code)
 {
-  inf_host_lease_withdraw_async (lease, reason, get_policy (self)->notice_s, NULL, NULL);
+  inf_host_lease_withdraw_async (lease, code, get_policy (self)->notice_s, NULL, NULL);
 }
 
 /* A frozen job would keep its cards, so a lease with GPUs is stopped instead. */
@@ -112,9 +112,7 @@ suspend (InfSuspender *self, InfHostLease *lease, InfSuspensionReason reason, gi
   if (note->is_stopped || (reason == INF_SUSPENSION_NONE && !has_lost_gpus))
     return;
   note->is_stopped = TRUE;
-  stop_lease (self, lease,
-              has_lost_gpus ? "the owner has taken the GPU back"
-                            : "the host has paused, and a job with a GPU cannot be suspended");
+  stop_lease (self, lease, has_lost_gpus ? INF_CAUSE_GPU_TAKEN_BACK : INF_CAUSE_GPU_JOB_PAUSED);
 }
 
 static void
@@ -205,10 +203,10 @@ check_memory (InfSuspender *self, GPtrArray *leases, GPtrArray *loads)
     return;
   /* The job may be taking more with every second of a grace period. */
   if (((InfLoadLease *)loads->pdata[index])->has_gpus)
-    inf_host_lease_withdraw_async (leases->pdata[index], "the host ran short of memory", 0, NULL,
+    inf_host_lease_withdraw_async (leases->pdata[index], INF_CAUSE_HOST_SHORT_OF_MEMORY, 0, NULL,
                                    NULL);
   else
-    stop_lease (self, leases->pdata[index], "the host needs the memory of the suspended job");
+    stop_lease (self, leases->pdata[index], INF_CAUSE_MEMORY_TAKEN_BACK);
 }
 
 static gboolean on_timer (gpointer user_data);
@@ -385,13 +383,13 @@ inf_suspender_set_asleep (InfSuspender *self, gboolean is_asleep)
   apply (self);
 }
 
-/* Stops the frozen jobs as an owner does. @reason is sent to their submitters. */
+/* Stops the frozen jobs as an owner does. @code is sent to their submitters. */
 void
-inf_suspender_stop_frozen (InfSuspender *self, const char *reason)
+inf_suspender_stop_frozen (InfSuspender *self, InfCauseCode code)
 {
   g_autoptr (GPtrArray) leases = list_leases (self);
 
   for (guint i = 0; i < leases->len && !self->is_asleep; i++)
     if (get_note (leases->pdata[i])->load.is_frozen)
-      stop_lease (self, leases->pdata[i], reason);
+      stop_lease (self, leases->pdata[i], code);
 }

@@ -20,4 +20,4 @@ void inf_suspender_apply_policy (InfSuspender *suspender);
 void inf_suspender_set_paused (InfSuspender *suspender, InfSuspensionReason reason,
                                gint64 until_unix_us);
 void inf_suspender_set_asleep (InfSuspender *suspender, gboolean is_asleep);
-void inf_suspender_stop_frozen (InfSuspender *suspender, const char *reason);
+void inf_suspender_stop_frozen (InfSuspender *suspender, InfCauseCode code);

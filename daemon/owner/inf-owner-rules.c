@@ -217,30 +217,26 @@ inf_owner_reason_to_text (InfOwnerReason reason)
   return texts[reason];
 }
 
-/**
- * inf_owner_reason_describe:
- *
- * Returns: (transfer none): a phrase for refused submitters, deliberately less detailed than
- *   @reason to protect the owner's privacy
- */
-const char *
-inf_owner_reason_describe (InfOwnerReason reason)
+/* Returns: the cause for submitters, which is less detailed than @reason to protect the owner's
+ *   privacy */
+InfCauseCode
+inf_owner_reason_to_cause (InfOwnerReason reason)
 {
   switch (reason)
     {
     case INF_OWNER_OUTSIDE_HOURS:
-      return "paused outside its sharing hours";
+      return INF_CAUSE_PAUSED_OUTSIDE_HOURS;
     case INF_OWNER_ON_BATTERY:
-      return "paused while not on AC power";
+      return INF_CAUSE_PAUSED_ON_BATTERY;
     case INF_OWNER_IN_USE:
     case INF_OWNER_IDLE_UNKNOWN:
     case INF_OWNER_BUSY:
-      return "paused while the machine is in use";
+      return INF_CAUSE_PAUSED_IN_USE;
     case INF_OWNER_TRAFFIC_LIMIT:
-      return "paused because the monthly traffic limit was reached";
+      return INF_CAUSE_PAUSED_FOR_TRAFFIC;
     case INF_OWNER_SHARED_BY_OTHER_NODE:
-      return "paused because another node shares this machine";
+      return INF_CAUSE_PAUSED_FOR_OTHER_NODE;
     default:
-      return "paused";
+      return INF_CAUSE_PAUSED;
     }
 }

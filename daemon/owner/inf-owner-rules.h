@@ -2,6 +2,7 @@
 
 #include "libinfinity/views/host/inf-host-views.h"
 #include "libinfinity/views/host/inf-settings.h"
+#include "libinfinity/views/inf-cause.h"
 #include "libinfinity/views/inf-suspension.h"
 
 /**
@@ -61,4 +62,4 @@ gint64 inf_owner_rules_tomorrow_unix_us (GDateTime *now);
 gint64 inf_owner_verdict_get_end_unix_us (const InfOwnerVerdict *verdict, GDateTime *now);
 InfSuspensionReason inf_owner_reason_to_suspension (InfOwnerReason reason);
 const char *inf_owner_reason_to_text (InfOwnerReason reason);
-const char *inf_owner_reason_describe (InfOwnerReason reason);
+InfCauseCode inf_owner_reason_to_cause (InfOwnerReason reason);

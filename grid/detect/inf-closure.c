@@ -245,7 +245,8 @@ claim_for_opt (InfClosure *self, InfFile *file)
   /* An environment's folder stands only for its software, and the rest may be the user's data. */
   if (inf_prefix_recognize (self->tree, top, &prefix))
     {
-      inf_closure_warn (self, &(InfCause){ INF_CAUSE_PROGRAM_SENT_ALONE, .program = file->path, .other = top->path });
+      inf_closure_warn (self, &(InfCause){ INF_CAUSE_PROGRAM_SENT_ALONE, .program = file->path,
+                                           .other = top->path });
       return FALSE;
     }
   if (!inf_trust_admit (self->trust, top->path))
@@ -373,7 +374,8 @@ report_missing (InfClosure *self, const char *path, GPtrArray *missing, InfUse u
 {
   g_ptr_array_add (missing, NULL);
   g_autofree char *names = g_strjoinv (", ", (char **)missing->pdata);
-  g_autoptr (InfCause) notice = inf_cause_copy (&(InfCause){ INF_CAUSE_LIBRARIES_NOT_FOUND, .program = path, .other = names });
+  g_autoptr (InfCause) notice = inf_cause_copy (
+      &(InfCause){ INF_CAUSE_LIBRARIES_NOT_FOUND, .program = path, .other = names });
   g_autofree char *text = inf_cause_explain (notice, INF_CAUSE_STYLE_MESSAGE);
 
   /* A script may set LD_LIBRARY_PATH itself, or never run the command. */
@@ -827,7 +829,8 @@ inf_closure_finish (InfClosure *self, GError **error)
         InfFile *link = self->links->pdata[n_links++];
 
         if (!follow_link (self, link))
-          inf_closure_warn (self, &(InfCause){ INF_CAUSE_LINK_TARGET_NOT_SENT, .program = link->path });
+          inf_closure_warn (self,
+                            &(InfCause){ INF_CAUSE_LINK_TARGET_NOT_SENT, .program = link->path });
       }
     else
       {
@@ -876,7 +879,8 @@ warn_of_changed_files (InfClosure *self, const GPtrArray *changed)
     return;
   for (guint i = 0; i < changed->len; i++)
     g_ptr_array_add (paths, (char *)((const InfFile *)changed->pdata[i])->path);
-  inf_closure_warn (self, &(InfCause){ INF_CAUSE_CHANGED_SOFTWARE, .paths = (char **)paths->pdata });
+  inf_closure_warn (self,
+                    &(InfCause){ INF_CAUSE_CHANGED_SOFTWARE, .paths = (char **)paths->pdata });
 }
 
 /**
@@ -913,7 +917,8 @@ inf_closure_check (InfClosure *self, GError **error)
       else
         {
           if (verdict == INF_SEND_SECRET)
-            inf_closure_warn (self, &(InfCause){ INF_CAUSE_SOFTWARE_SECRET, .program = file->path });
+            inf_closure_warn (self,
+                              &(InfCause){ INF_CAUSE_SOFTWARE_SECRET, .program = file->path });
           /* A job that has internet access has the certificates already. */
           else if (is_for_retry && !inf_file_is_below_path (file, "/etc/ssl/certs"))
             g_ptr_array_add (changed, file);
@@ -1014,7 +1019,8 @@ warn_of_commands (InfClosure *self, const InfFile *dir, const GPtrArray *command
   if (called->len == 0)
     return;
 
-  inf_closure_warn (self, &(InfCause){ INF_CAUSE_OTHER_VERSIONS, .paths = (char **)called->pdata, .directory = dir->path });
+  inf_closure_warn (self, &(InfCause){ INF_CAUSE_OTHER_VERSIONS, .paths = (char **)called->pdata,
+                                       .directory = dir->path });
 }
 
 /**

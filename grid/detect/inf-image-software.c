@@ -179,7 +179,8 @@ skip_startup_files (InfManifest *manifest, InfSoftware *software, const InfJobSp
           || g_str_has_prefix (path, "/etc/"))
         continue;
       g_ptr_array_set_size (software->notices, 0);
-      inf_notices_add (software->notices, &(InfCause){ INF_CAUSE_IMAGE_SKIPS_STARTUP_FILE, .directory = path });
+      inf_notices_add (software->notices,
+                       &(InfCause){ INF_CAUSE_IMAGE_SKIPS_STARTUP_FILE, .directory = path });
     }
 }
 

@@ -52,7 +52,8 @@ struct _InfLoader
 static GHashTable *
 read_cache (char **ret_data)
 {
-  GHashTable *cache = g_hash_table_new_full (g_str_hash, g_str_equal, NULL, (GDestroyNotify)g_ptr_array_unref);
+  GHashTable *cache
+      = g_hash_table_new_full (g_str_hash, g_str_equal, NULL, (GDestroyNotify)g_ptr_array_unref);
   gsize size_bytes;
 
   if (!g_file_get_contents (CACHE_PATH, ret_data, &size_bytes, NULL))

@@ -23,7 +23,7 @@ struct _InfPlaceSet
   char *loose_dir;         /* a folder of which only the files directly in it count, or NULL */
   GHashTable *places;      /* a real path → its InfPlaceKind flags */
   GHashTable *public_dirs; /* caches is_public_dir() */
-  GHashTable *registered; /* from inf_loader_list_registered(); NULL until it is needed */
+  GHashTable *registered;  /* from inf_loader_list_registered(); NULL until it is needed */
   uid_t root;              /* in a user namespace, the system's owner has another number */
 };
 
@@ -362,7 +362,8 @@ inf_place_set_is_registered (InfPlaceSet *self, const char *real, mode_t mode)
     return FALSE;
   if (!self->registered)
     self->registered = inf_loader_list_registered ();
-  return g_hash_table_contains (self->registered, real) && inf_place_set_is_public (self, real, mode);
+  return g_hash_table_contains (self->registered, real)
+         && inf_place_set_is_public (self, real, mode);
 }
 
 /**

@@ -164,7 +164,8 @@ inf_scan_refuse (InfScan *scan, const char *command, const InfCause *cause)
     return;
   if (scan->is_conditional || strpbrk (command, "$`"))
     {
-      inf_scan_warn (scan, &(InfCause){ INF_CAUSE_COMMAND_WILL_FAIL, .program = command, .because = (InfCause *)cause });
+      inf_scan_warn (scan, &(InfCause){ INF_CAUSE_COMMAND_WILL_FAIL, .program = command,
+                                        .because = (InfCause *)cause });
       return;
     }
   if (scan->replay->error)

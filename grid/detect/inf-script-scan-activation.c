@@ -256,7 +256,8 @@ record_change (InfScan *scan, Command *command, const char *name, const char *be
   if (after && *after && inf_environment_is_secret (entry))
     {
       if (!g_environ_getenv (scan->spec->env, name))
-        inf_scan_warn (scan, &(InfCause){ INF_CAUSE_SECRET_NOT_SENT, .program = command->text, .other = name });
+        inf_scan_warn (scan, &(InfCause){ INF_CAUSE_SECRET_NOT_SENT, .program = command->text,
+                                          .other = name });
       return;
     }
   /* The job selects a record by these two variables, so they are replaced and not edited. */
@@ -393,7 +394,8 @@ evaluate (InfScan *scan, InfScanContext *context, const char *tool, const char *
   g_autoptr (GBytes) output = run (scan, context, (const char *const *)argv, &error);
   if (!output)
     {
-      inf_scan_refuse (scan, text, &(InfCause){ INF_CAUSE_EVALUATION_FAILED, .detail = error->message });
+      inf_scan_refuse (scan, text,
+                       &(InfCause){ INF_CAUSE_EVALUATION_FAILED, .detail = error->message });
       return FALSE;
     }
   g_auto (GStrv) status = list_items (output, 'X');

@@ -168,7 +168,9 @@ add_lock_file (const Call *call, const char *prefix)
   for (guint i = 0; i < records->len; i++)
     if (stat (records->pdata[i], &record) == 0 && record.st_mtime + 1 >= lock.st_mtime)
       return;
-  inf_scan_warn (call->scan, &(InfCause){ INF_CAUSE_ENVIRONMENT_OUTDATED, .program = path, .needed = call->tool == &uv ? "uv sync --reinstall" : "pixi install" });
+  inf_scan_warn (call->scan, &(InfCause){ INF_CAUSE_ENVIRONMENT_OUTDATED, .program = path,
+                                          .needed = call->tool == &uv ? "uv sync --reinstall"
+                                                                      : "pixi install" });
 }
 
 static void
@@ -179,9 +181,12 @@ check_options (const Call *call)
 
   for (const GList *name = names; name; name = name->next)
     if (inf_scan_matches (REFUSED_OPTIONS, name->data))
-      inf_scan_refuse (call->scan, call->text, &(InfCause){ INF_CAUSE_EXTRA_PACKAGES, .program = call->tool->name, .other = name->data });
+      inf_scan_refuse (call->scan, call->text,
+                       &(InfCause){ INF_CAUSE_EXTRA_PACKAGES, .program = call->tool->name,
+                                    .other = name->data });
     else if (inf_scan_matches (UNAPPLIED_OPTIONS, name->data))
-      inf_scan_warn (call->scan, &(InfCause){ INF_CAUSE_OPTION_NOT_APPLIED, .other = name->data, .needed = install });
+      inf_scan_warn (call->scan, &(InfCause){ INF_CAUSE_OPTION_NOT_APPLIED, .other = name->data,
+                                              .needed = install });
 }
 
 static gboolean
@@ -240,15 +245,18 @@ scan_call (Call *call)
   replay->skips_pixi_install |= g_str_equal (call->verb, pixi.install_verb);
   if (runs_python_script (call) && has_inline_dependencies (call))
     {
-      inf_scan_refuse (scan, call->text, &(InfCause){ INF_CAUSE_INLINE_DEPENDENCIES, .program = *call->command });
+      inf_scan_refuse (scan, call->text,
+                       &(InfCause){ INF_CAUSE_INLINE_DEPENDENCIES, .program = *call->command });
       return;
     }
   if (!inf_dir_has_marker (prefix, "pyvenv.cfg") && !inf_scan_is_conda (prefix))
     {
       const char *verb = call->root || tool == &pixi ? tool->install_verb : "venv";
- g_autofree char *install = g_strjoin (" ", tool->name, verb, NULL);
+      g_autofree char *install = g_strjoin (" ", tool->name, verb, NULL);
 
- inf_scan_refuse (scan, call->text, &(InfCause){ INF_CAUSE_ENVIRONMENT_NOT_INSTALLED, .program = prefix, .needed = install });
+      inf_scan_refuse (
+          scan, call->text,
+          &(InfCause){ INF_CAUSE_ENVIRONMENT_NOT_INSTALLED, .program = prefix, .needed = install });
       return;
     }
   if (call->root)
@@ -303,7 +311,8 @@ inf_scan_project_tool (InfScan *scan, const InfScanContext *context, const char 
   if (!call.root || call.manifest)
     scan_call (&call);
   else
-    inf_scan_refuse (scan, text, &(InfCause){ INF_CAUSE_MANIFEST_UNREADABLE, .program = call.root });
+    inf_scan_refuse (scan, text,
+                     &(InfCause){ INF_CAUSE_MANIFEST_UNREADABLE, .program = call.root });
   inf_scan_context_clear (&call.context);
   g_free (call.root);
   g_free (call.manifest);

@@ -926,7 +926,9 @@ add_path_files (Python *python, const SearchDir *dir)
       if (!path || inf_scan_is_packaged (python->scan, path))
         continue;
       if (python->path.error)
-        inf_scan_warn (python->scan, &(InfCause){ INF_CAUSE_PYTHON_PATH_UNKNOWN, .program = python->interpreter, .detail = python->path.error->message });
+        inf_scan_warn (python->scan,
+                       &(InfCause){ INF_CAUSE_PYTHON_PATH_UNKNOWN, .program = python->interpreter,
+                                    .detail = python->path.error->message });
       if (is_whole || python->has_linked_module || find_owners (python, dir, name->data))
         add_path_file (python, path);
     }

@@ -87,15 +87,15 @@ inf_host_lease_init (InfHostLease *self)
 }
 
 static void
-on_part_failed (InfHostLease *self, const char *reason)
+on_part_failed (InfHostLease *self, const InfCause *cause)
 {
-  inf_host_lease_end_async (self, reason, NULL, NULL);
+  inf_host_lease_end_async (self, cause, NULL, NULL);
 }
 
 static void
-on_sandbox_ended (InfHostLease *self, const char *reason, const InfHostFault *fault)
+on_sandbox_ended (InfHostLease *self, const InfCause *cause, const InfHostFault *fault)
 {
-  handle (self, (InfLeaseEvent){ INF_LEASE_ON_END, reason, .fault = fault });
+  handle (self, (InfLeaseEvent){ INF_LEASE_ON_END, cause, .fault = fault });
 }
 
 static void
@@ -111,15 +111,19 @@ on_ended_elsewhere (const InfHostFault *fault, gpointer user_data)
   const InfParticipant *host
       = inf_lease_files_get_prepare (self->parts.files)->participants->pdata[fault->host_index - 1];
   g_autofree char *name = inf_links_dup_peer_name (self->parts.context->links, &host->peer_id);
-  const char *role = fault->host_index == INF_SANDBOX_FIRST_HOST_INDEX ? "the job's first host"
-                                                                       : "the job's host";
-  g_autofree char *reason
-      = fault->is_lost ? g_strdup_printf ("%s %s was lost", role, name)
-                       : g_strdup_printf ("%s %s stopped the job: %s", role, name,
-                                          fault->reason ? fault->reason : "no reason given");
+  bool is_first = fault->host_index == INF_SANDBOX_FIRST_HOST_INDEX;
+  InfCause cause = { .other = name };
+
+  if (fault->is_lost)
+    cause.code = is_first ? INF_CAUSE_FIRST_HOST_LOST : INF_CAUSE_OTHER_HOST_LOST;
+  else
+    {
+      cause.code = is_first ? INF_CAUSE_FIRST_HOST_STOPPED : INF_CAUSE_OTHER_HOST_STOPPED;
+      cause.because = fault->cause;
+    }
   /* From now on, a checkpoint would lack that host's part. */
   inf_lease_checkpoints_stop (self->parts.checkpoints);
-  handle (self, (InfLeaseEvent){ INF_LEASE_ON_HOST_FAULT, reason, .fault = fault });
+  handle (self, (InfLeaseEvent){ INF_LEASE_ON_HOST_FAULT, &cause, .fault = fault });
 }
 
 static void
@@ -139,23 +143,24 @@ stop_heartbeat (InfHostLease *self)
 {
   const InfHostFault own
       = { inf_lease_files_get_prepare (self->parts.files)->own_index,
-          .reason = self->machine.end_reason, .is_over_limit = self->machine.fault.is_over_limit,
-          .is_reclaimed = self->machine.fault.is_reclaimed,
-          .exceeded_memory_bytes = self->machine.fault.exceeded_memory_bytes };
+          .cause = self->machine.end_cause, .is_over_limit = self->machine.fault.is_over_limit,
+          .is_reclaimed = self->machine.fault.is_reclaimed };
   const InfHostFault *fault = NULL;
 
   if (self->machine.fault.host_index)
     fault = &self->machine.fault;
-  else if (self->machine.end_reason)
+  else if (self->machine.end_cause)
     fault = &own;
   inf_lease_heartbeat_stop (self->parts.heartbeat, fault,
                             inf_lease_sandbox_has_succeeded (self->parts.sandbox));
 }
 
 static void
-on_overdrawn (const char *reason, gpointer user_data)
+on_overdrawn (const char *message, gpointer user_data)
 {
-  handle (user_data, (InfLeaseEvent){ INF_LEASE_ON_OVERDRAWN, reason });
+  const InfCause cause = { INF_CAUSE_SYSTEM_MESSAGE, .detail = message };
+
+  handle (user_data, (InfLeaseEvent){ INF_LEASE_ON_OVERDRAWN, &cause });
 }
 
 /**
@@ -234,7 +239,7 @@ write_state (InfHostLease *self)
     .since_unix_us = self->since_unix_us,
     .ended_unix_us = self->ended_unix_us,
     .served_ms = inf_meter_host_get_served_ms (self->parts.meter, g_get_monotonic_time ()),
-    .end_reason = self->machine.end_reason,
+    .end_cause = self->machine.end_cause,
     .fault = self->machine.fault,
     .network = inf_host_lease_get_network_use (self),
     .is_over_disk_limit = inf_host_lease_is_over_disk_limit (self),
@@ -281,19 +286,16 @@ inf_host_lease_restore (InfJobContext *context, const char *path, GError **error
     .stopped = { .since_us = g_get_monotonic_time () - age_us, .sync_us = G_MAXINT64 },
     .storage = INF_LEASE_SAVED,
     .retention = saved->is_over_disk_limit ? INF_LEASE_RETAIN_BRIEFLY : INF_LEASE_RETAIN_FULLY,
-    .end_reason = g_strdup (saved->end_reason),
-    .fault
-    = { saved->fault.host_index, saved->fault.is_lost, g_strdup (saved->fault.reason),
-        saved->fault.is_over_limit, saved->fault.is_reclaimed, saved->fault.exceeded_memory_bytes },
+    .end_cause = inf_cause_copy (saved->end_cause),
+    .fault = inf_host_fault_copy (&saved->fault),
   };
   inf_lease_files_restore (self->parts.files, path, saved->prepare);
   inf_lease_spool_restore (self->parts.spool, path);
   inf_lease_checkpoints_restore (self->parts.checkpoints, saved->is_interrupted);
   inf_host_payments_restore (self->parts.payments, saved->served_ms, age_us);
-  if (saved->is_interrupted && !saved->end_reason)
-    self->machine.end_reason
-        = g_strdup (saved->ended_unix_us ? "the host went down before the output files were on disk"
-                                         : INF_HOST_LEASE_WENT_DOWN);
+  if (saved->is_interrupted && !saved->end_cause)
+    self->machine.end_cause = inf_cause_copy (&(InfCause){
+        saved->ended_unix_us ? INF_CAUSE_HOST_WENT_DOWN_UNSYNCED : INF_CAUSE_HOST_WENT_DOWN });
   stop_heartbeat (self);
   carry_out (self, saved->is_synced ? 0 : INF_LEASE_DO_SAVE);
   return self;
@@ -436,15 +438,11 @@ inf_host_lease_get_earned_ucredits (InfHostLease *lease)
   return inf_meter_host_get_earned_ucredits (lease->parts.meter, g_get_monotonic_time ());
 }
 
-/**
- * inf_host_lease_get_end_reason:
- *
- * Returns: (transfer none): why this host ended the lease, or "" if it did not
- */
-const char *
-inf_host_lease_get_end_reason (InfHostLease *lease)
+/* Returns: (transfer none) (nullable): why this host ended the lease, if it did */
+InfCause *
+inf_host_lease_get_end_cause (InfHostLease *lease)
 {
-  return lease->machine.end_reason ? lease->machine.end_reason : "";
+  return lease->machine.end_cause;
 }
 
 /* Returns: (transfer none): the other host whose failure ended the lease; all zero if none */
@@ -801,7 +799,7 @@ inf_host_lease_check_free_space (InfHostLease *lease)
   if (lease->machine.phase < INF_LEASE_PHASE_STOPPED && get_dir (lease)
       && statvfs (inf_lease_dir_get_job_path (get_dir (lease)), &disk) == 0 && disk.f_blocks > 0
       && disk.f_bavail == 0)
-    handle (lease, (InfLeaseEvent){ INF_LEASE_ON_FAILURE, "its disk is full" });
+    handle (lease, (InfLeaseEvent){ INF_LEASE_ON_FAILURE, &(InfCause){ INF_CAUSE_DISK_FULL } });
 }
 
 /* Stops the meter after the program's exit, and with it everything in the sandbox. The lease stops
@@ -872,7 +870,7 @@ void
 inf_host_lease_discard (InfHostLease *lease)
 {
   g_message ("deleting the files of a job of %s to free disk space", lease->submitter_name);
-  handle (lease, (InfLeaseEvent){ INF_LEASE_ON_DISCARD, "another job needs the disk space" });
+  handle (lease, (InfLeaseEvent){ INF_LEASE_ON_DISCARD, &(InfCause){ INF_CAUSE_DISK_NEEDED } });
 }
 
 static void
@@ -898,9 +896,7 @@ on_stopped_to_drop_folder (GObject *source, GAsyncResult *result, gpointer user_
 void
 inf_host_lease_exceed_disk_limit (InfHostLease *lease, guint64 limit_bytes)
 {
-  g_autofree char *limit = inf_quantity_format_size (limit_bytes);
-  g_autofree char *reason = g_strdup_printf (
-      "exceeded the host's disk limit of %s; its owner can share more disk space", limit);
+  const InfCause cause = { INF_CAUSE_OVER_DISK_LIMIT, .memory_bytes = limit_bytes };
   guint64 copy_bytes = inf_lease_files_get_cache_copy_bytes (lease->parts.files);
   /* A job that only lacks the space of other jobs, or of its kept cache, is worth a retry. */
   const InfHostFault fault
@@ -911,11 +907,11 @@ inf_host_lease_exceed_disk_limit (InfHostLease *lease, guint64 limit_bytes)
       && inf_checkpoint_dir_read_disk_bytes (get_dir (lease)) > 0)
     {
       lease->drops_folder = TRUE;
-      inf_host_lease_end_async (lease, reason, on_stopped_to_drop_folder, NULL);
+      inf_host_lease_end_async (lease, &cause, on_stopped_to_drop_folder, NULL);
       return;
     }
   lease->is_preemptible |= lease->machine.phase == INF_LEASE_PHASE_STOPPED;
-  handle (lease, (InfLeaseEvent){ INF_LEASE_ON_OVER_DISK_LIMIT, reason, .fault = &fault });
+  handle (lease, (InfLeaseEvent){ INF_LEASE_ON_OVER_DISK_LIMIT, &cause, .fault = &fault });
 }
 
 gboolean
@@ -926,20 +922,20 @@ inf_host_lease_is_over_disk_limit (InfHostLease *lease)
 
 /**
  * inf_host_lease_end_async:
- * @reason: (nullable): why this host ends the lease; %NULL if the submitter requested it
+ * @cause: (nullable): why this host ends the lease; %NULL if the submitter requested it
  * @callback: called after all of the lease's processes have ended
  */
 void
-inf_host_lease_end_async (InfHostLease *lease, const char *reason, GAsyncReadyCallback callback,
+inf_host_lease_end_async (InfHostLease *lease, const InfCause *cause, GAsyncReadyCallback callback,
                           gpointer user_data)
 {
   g_queue_push_tail (&lease->stop_waiters, g_task_new (lease, NULL, callback, user_data));
-  handle (lease, (InfLeaseEvent){ INF_LEASE_ON_END, reason });
+  handle (lease, (InfLeaseEvent){ INF_LEASE_ON_END, cause });
 }
 
 /**
  * inf_host_lease_withdraw_async:
- * @reason: why the owner reclaims the machine; sent to the submitter
+ * @code: why the owner reclaims the machine; sent to the submitter
  * @notice_s: the grace period; if called repeatedly, the earliest deadline applies
  * @callback: called after all of the lease's processes have ended, with a boolean #GTask
  *
@@ -947,11 +943,12 @@ inf_host_lease_end_async (InfHostLease *lease, const char *reason, GAsyncReadyCa
  * hosts, so that the program can write a checkpoint.
  */
 void
-inf_host_lease_withdraw_async (InfHostLease *lease, const char *reason, guint notice_s,
+inf_host_lease_withdraw_async (InfHostLease *lease, InfCauseCode code, guint notice_s,
                                GAsyncReadyCallback callback, gpointer user_data)
 {
   g_queue_push_tail (&lease->stop_waiters, g_task_new (lease, NULL, callback, user_data));
-  handle (lease, (InfLeaseEvent){ INF_LEASE_ON_WITHDRAW, reason, .notice_s = notice_s });
+  handle (lease,
+          (InfLeaseEvent){ INF_LEASE_ON_WITHDRAW, &(InfCause){ code }, .notice_s = notice_s });
 }
 
 /* @sender: another host of the job, whose owner is stopping the job there */
@@ -1039,7 +1036,7 @@ get_outcome (InfHostLease *self)
     return INF_LEASE_OUT_OF_SPACE;
   if (inf_lease_heartbeat_has_succeeded (self->parts.heartbeat))
     return INF_LEASE_SUCCEEDED;
-  if (self->machine.end_reason || !inf_meter_host_is_started (self->parts.meter))
+  if (self->machine.end_cause || !inf_meter_host_is_started (self->parts.meter))
     return INF_LEASE_UNDECIDED;
   return INF_LEASE_FAILED;
 }
@@ -1065,7 +1062,7 @@ carry_out (InfHostLease *self, InfLeaseActions actions)
 {
   const InfHostLeaseParts *parts = &self->parts;
 
-  if (self->machine.end_reason)
+  if (self->machine.end_cause)
     inf_lease_sandbox_withhold_status (parts->sandbox);
   if (actions & (INF_LEASE_DO_FREEZE | INF_LEASE_DO_THAW))
     {

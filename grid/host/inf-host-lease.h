@@ -8,9 +8,6 @@
 #include "grid/host/run/inf-lease-sandbox.h"
 #include "grid/lease/inf-lease-protocol.h"
 
-/* The end reason of a lease whose host crashed or lost power. */
-#define INF_HOST_LEASE_WENT_DOWN "the host went down while the job was running"
-
 #define INF_TYPE_HOST_LEASE (inf_host_lease_get_type ())
 G_DECLARE_FINAL_TYPE (InfHostLease, inf_host_lease, INF, HOST_LEASE, GObject)
 
@@ -62,7 +59,7 @@ double inf_host_lease_get_progress (InfHostLease *lease);
 const char *inf_host_lease_get_progress_text (InfHostLease *lease);
 void inf_host_lease_set_status (InfHostLease *lease, const InfLeaseStatus *status);
 guint64 inf_host_lease_get_earned_ucredits (InfHostLease *lease);
-const char *inf_host_lease_get_end_reason (InfHostLease *lease);
+InfCause *inf_host_lease_get_end_cause (InfHostLease *lease);
 const InfHostFault *inf_host_lease_get_fault (InfHostLease *lease);
 InfNetworkUse inf_host_lease_get_network_use (InfHostLease *lease);
 GBytes *inf_host_lease_dup_lookups (InfHostLease *lease);
@@ -109,7 +106,7 @@ void inf_host_lease_extend (InfHostLease *lease, gint64 time_limit_us);
 void inf_host_lease_check_free_space (InfHostLease *lease);
 void inf_host_lease_note_notice (InfHostLease *lease, const InfPeerId *sender);
 
-void inf_host_lease_withdraw_async (InfHostLease *lease, const char *reason, guint notice_s,
+void inf_host_lease_withdraw_async (InfHostLease *lease, InfCauseCode code, guint notice_s,
                                     GAsyncReadyCallback callback, gpointer user_data);
-void inf_host_lease_end_async (InfHostLease *lease, const char *reason,
+void inf_host_lease_end_async (InfHostLease *lease, const InfCause *cause,
                                GAsyncReadyCallback callback, gpointer user_data);

@@ -305,14 +305,14 @@ inf_host_service_set_usage_func (InfHostService *service, InfLeaseUsageFunc func
 
 /**
  * inf_host_service_end_all_async:
- * @reason: sent to the submitters
+ * @code: sent to the submitters
  * @callback: called after the processes of all leases have ended
  */
 void
-inf_host_service_end_all_async (InfHostService *service, const char *reason,
+inf_host_service_end_all_async (InfHostService *service, InfCauseCode code,
                                 GAsyncReadyCallback callback, gpointer user_data)
 {
-  inf_lease_table_withdraw_async (service->leases, service->leases->all, reason,
+  inf_lease_table_withdraw_async (service->leases, service->leases->all, code,
                                   inf_host_admission_get_policy (service->admission)->notice_s,
                                   callback, user_data);
 }
@@ -385,13 +385,13 @@ on_all_ended (GObject *source, GAsyncResult *result, gpointer user_data)
 /**
  * inf_host_service_shutdown_async:
  * @service: must no longer be granting leases
- * @reason: sent to the submitters
+ * @code: sent to the submitters
  * @timeout_ms: how long submitters have to download outputs and close their leases; 0 does not
  *   wait, and they can settle after a restart
  * @callback: called after all processes have ended and all leases are closed, saved or abandoned
  */
 void
-inf_host_service_shutdown_async (InfHostService *service, const char *reason, guint timeout_ms,
+inf_host_service_shutdown_async (InfHostService *service, InfCauseCode code, guint timeout_ms,
                                  GAsyncReadyCallback callback, gpointer user_data)
 {
   const Shutdown shutdown
@@ -399,7 +399,7 @@ inf_host_service_shutdown_async (InfHostService *service, const char *reason, gu
 
   /* Give programs the shortest grace period, because a system shutdown or suspend will not wait
    * longer. */
-  inf_lease_table_withdraw_async (service->leases, service->leases->all, reason,
+  inf_lease_table_withdraw_async (service->leases, service->leases->all, code,
                                   INF_HOST_POLICY_MIN_NOTICE_S, on_all_ended,
                                   g_memdup2 (&shutdown, sizeof shutdown));
 }

@@ -29,7 +29,7 @@ struct _InfHostService
 InfHostService *inf_host_service_new (InfJobContext *context);
 void inf_host_service_set_usage_func (InfHostService *service, InfLeaseUsageFunc func,
                                       gpointer user_data);
-void inf_host_service_end_all_async (InfHostService *service, const char *reason,
+void inf_host_service_end_all_async (InfHostService *service, InfCauseCode code,
                                      GAsyncReadyCallback callback, gpointer user_data);
-void inf_host_service_shutdown_async (InfHostService *service, const char *reason, guint timeout_ms,
+void inf_host_service_shutdown_async (InfHostService *service, InfCauseCode code, guint timeout_ms,
                                       GAsyncReadyCallback callback, gpointer user_data);

@@ -47,9 +47,10 @@ reply_or_fail (InfRpcCall *call, gconstpointer reply, const GError *error)
 static gboolean
 check_not_ended (InfHostLease *lease, GError **error)
 {
-  const char *reason = inf_host_lease_get_end_reason (lease);
+  g_autofree char *reason
+      = inf_cause_explain (inf_host_lease_get_end_cause (lease), INF_CAUSE_STYLE_MESSAGE);
 
-  if (!*reason)
+  if (!reason)
     return TRUE;
   g_clear_error (error);
   return inf_error_set (
@@ -323,12 +324,13 @@ inf_lease_serve_exec (InfHostLease *lease, InfLinkIncoming *incoming)
 void
 inf_lease_serve_pay (InfHostLease *lease, InfRpcCall *call)
 {
-  const char *reason = inf_host_lease_get_end_reason (lease);
+  g_autofree char *reason
+      = inf_cause_explain (inf_host_lease_get_end_cause (lease), INF_CAUSE_STYLE_MESSAGE);
   g_autoptr (GError) error = NULL;
 
-  if (!inf_host_lease_holds_slots (lease) || (*reason && inf_host_lease_is_stopping (lease)))
+  if (!inf_host_lease_holds_slots (lease) || (reason && inf_host_lease_is_stopping (lease)))
     inf_error_set (&error, INF_ERROR_REFUSED, "the lease has ended: %s",
-                   *reason ? reason : "it was stopped");
+                   reason ?: "it was stopped");
   else if (inf_host_payments_accept_voucher (inf_host_lease_get_parts (lease)->payments,
                                              inf_rpc_get_request (call), &error))
     inf_host_lease_handle (lease, INF_LEASE_ON_VOUCHER);
@@ -361,7 +363,7 @@ on_spool_read (GObject *source, GAsyncResult *result, gpointer user_data)
     /* After a power failure, the spool can end with an incomplete frame. */
     .has_more = size_bytes > 0 && offset + size_bytes < follow->size_bytes,
     .is_stopped = follow->is_stopped,
-    .reason = (char *)inf_host_lease_get_end_reason (lease),
+    .cause = inf_host_lease_get_end_cause (lease),
     .fault = *inf_host_lease_get_fault (lease),
     .network = inf_host_lease_get_network_use (lease),
     .is_contended = inf_host_lease_is_contended (lease),
@@ -513,13 +515,11 @@ on_stopped (GObject *source, GAsyncResult *result, gpointer call)
   g_autoptr (GBytes) bill
       = inf_host_payments_make_bill (inf_host_lease_get_parts (lease)->payments);
 
-  inf_rpc_return (call,
-                  &(InfLeaseStopped){ bill, (char *)inf_host_lease_get_end_reason (lease),
-                                      inf_host_lease_get_fault (lease)->is_over_limit,
-                                      inf_host_lease_get_network_use (lease),
-                                      inf_host_lease_get_resource_use (lease),
-                                      inf_host_lease_get_fault (lease)->is_reclaimed,
-                                      inf_host_lease_get_fault (lease)->exceeded_memory_bytes });
+  inf_rpc_return (call, &(InfLeaseStopped){ bill, inf_host_lease_get_end_cause (lease),
+                                            inf_host_lease_get_fault (lease)->is_over_limit,
+                                            inf_host_lease_get_network_use (lease),
+                                            inf_host_lease_get_resource_use (lease),
+                                            inf_host_lease_get_fault (lease)->is_reclaimed });
 }
 
 void

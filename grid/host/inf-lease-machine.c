@@ -41,8 +41,8 @@
 void
 inf_lease_machine_clear (InfLeaseMachine *self)
 {
-  g_free (self->end_reason);
-  g_free (self->fault.reason);
+  inf_record_unref (self->end_cause);
+  inf_record_unref (self->fault.cause);
 }
 
 /* Returns the coarser state that clients see. */
@@ -185,19 +185,18 @@ inf_lease_machine_get_deadline_us (const InfLeaseMachine *self, const InfLeaseRe
   return MIN (deadline_us, get_program_deadline_us (self, readings));
 }
 
-/* Records that this host, not the program or the submitter, ends the job. Only the first reason is
+/* Records that this host, not the program or the submitter, ends the job. Only the first cause is
  * kept. */
 static void
-set_reason (InfLeaseMachine *self, const char *reason, const InfHostFault *fault)
+set_cause (InfLeaseMachine *self, const InfCause *cause, const InfHostFault *fault)
 {
-  if (!reason || self->end_reason || self->phase >= INF_LEASE_PHASE_STOPPED)
+  if (!cause || self->end_cause || self->phase >= INF_LEASE_PHASE_STOPPED)
     return;
-  self->end_reason = g_strdup (reason);
+  self->end_cause = inf_cause_copy (cause);
   if (fault)
     {
-      g_assert (!self->fault.reason);
-      self->fault = *fault;
-      self->fault.reason = g_strdup (fault->reason);
+      g_assert (!self->fault.cause);
+      self->fault = inf_host_fault_copy (fault);
     }
 }
 
@@ -211,11 +210,11 @@ advance (InfLeaseMachine *self, InfLeasePhase from, InfLeasePhase to)
 }
 
 static InfLeaseActions
-begin_stopping (InfLeaseMachine *self, const char *reason)
+begin_stopping (InfLeaseMachine *self, const InfCause *cause)
 {
   InfLeasePhase from = self->phase;
 
-  set_reason (self, reason, NULL);
+  set_cause (self, cause, NULL);
   if (from >= INF_LEASE_PHASE_STOPPING)
     return 0;
   self->stopping.shown_state = inf_lease_machine_get_state (self);
@@ -241,14 +240,14 @@ is_withdrawing (const InfLeaseMachine *self)
 }
 
 static InfLeaseActions
-withdraw (InfLeaseMachine *self, const char *reason, gint64 end_us)
+withdraw (InfLeaseMachine *self, const InfCause *cause, gint64 end_us)
 {
   InfLeaseActions actions = is_withdrawing (self) ? 0 : INF_LEASE_DO_TERMINATE;
 
   /* If the program has already ended, do not report a reason that would fail the attempt. */
   if (!is_program_running (self))
-    return begin_stopping (self, self->phase < INF_LEASE_PHASE_RUNNING ? reason : NULL);
-  set_reason (self, reason, NULL);
+    return begin_stopping (self, self->phase < INF_LEASE_PHASE_RUNNING ? cause : NULL);
+  set_cause (self, cause, NULL);
   begin_terminating (self);
   g_assert (self->phase == INF_LEASE_PHASE_TERMINATING);
   self->terminating.grace_end_us = MIN (self->terminating.grace_end_us, end_us);
@@ -257,11 +256,11 @@ withdraw (InfLeaseMachine *self, const char *reason, gint64 end_us)
 
 /* Ends the lease as an owner's stop, which costs the job no retry. */
 static InfLeaseActions
-reclaim (InfLeaseMachine *self, const char *reason, gint64 end_us)
+reclaim (InfLeaseMachine *self, const InfCause *cause, gint64 end_us)
 {
   if (self->phase < INF_LEASE_PHASE_RUNNING || is_program_running (self))
-    set_reason (self, reason, &(InfHostFault){ .is_reclaimed = TRUE });
-  return withdraw (self, reason, end_us);
+    set_cause (self, cause, &(InfHostFault){ .is_reclaimed = TRUE });
+  return withdraw (self, cause, end_us);
 }
 
 static InfLeaseActions
@@ -271,7 +270,7 @@ end_funded_time (InfLeaseMachine *self, const InfLeaseReadings *readings)
   g_assert (self->phase == INF_LEASE_PHASE_TERMINATING);
   /* The first host was paid for longer, and must not take the loss of this one for success. */
   if (!readings->is_first_host && self->terminating.notice_end_us == G_MAXINT64)
-    return begin_stopping (self, "its paid time ended before that of the first host");
+    return begin_stopping (self, &(InfCause){ INF_CAUSE_PAID_TIME_SHORTER });
   InfLeaseActions actions = self->terminating.is_time_over ? 0 : INF_LEASE_DO_NOTE_TIME_OVER;
   self->terminating.is_time_over = TRUE;
   if (readings->now_us < readings->funded_end_us)
@@ -306,21 +305,21 @@ handle_deadline (InfLeaseMachine *self, const InfLeaseReadings *readings)
       return INF_LEASE_DO_SYNC;
     }
   if (now_us >= get_suspension_deadline_us (self, readings))
-    return reclaim (self, "the job was suspended for a day",
+    return reclaim (self, &(InfCause){ INF_CAUSE_SUSPENDED_TOO_LONG },
                     now_us + INF_HOST_POLICY_NOTICE_S * G_TIME_SPAN_SECOND);
   if (now_us >= get_program_deadline_us (self, readings))
     return has_exited (self) ? begin_stopping (self, NULL) : end_funded_time (self, readings);
   if (self->phase != INF_LEASE_PHASE_STAGING && now_us >= get_expiry_us (self, readings))
-    return begin_stopping (self, "the lease expired");
+    return begin_stopping (self, &(InfCause){ INF_CAUSE_LEASE_EXPIRED });
   if (self->phase < INF_LEASE_PHASE_RUNNING)
-    return begin_stopping (self, "the submitter did not start the program in time");
+    return begin_stopping (self, &(InfCause){ INF_CAUSE_LEASE_UNUSED });
   if (now_us >= readings->unpaid_us)
-    return begin_stopping (self, "the lease was not paid");
+    return begin_stopping (self, &(InfCause){ INF_CAUSE_LEASE_UNPAID });
   /* No other phase has a deadline of its own. */
   g_assert (self->phase == INF_LEASE_PHASE_TERMINATING);
   if (now_us >= self->terminating.grace_end_us)
     return begin_stopping (self, NULL);
-  return begin_stopping (self, "another host of the job announced that it would stop, but did not");
+  return begin_stopping (self, &(InfCause){ INF_CAUSE_OTHER_HOST_DID_NOT_STOP });
 }
 
 static InfLeaseActions
@@ -345,11 +344,11 @@ dispatch (InfLeaseMachine *self, const InfLeaseReadings *readings, const InfLeas
         break;
       return self->storage == INF_LEASE_UNSAVED ? INF_LEASE_DO_SAVE : 0;
     case INF_LEASE_ON_WITHDRAW:
-      return reclaim (self, event->reason, now_us + event->notice_s * G_TIME_SPAN_SECOND);
+      return reclaim (self, event->cause, now_us + event->notice_s * G_TIME_SPAN_SECOND);
     case INF_LEASE_ON_OVERDRAWN:
       if (is_withdrawing (self))
         break;
-      return withdraw (self, event->reason,
+      return withdraw (self, event->cause,
                        now_us + INF_HOST_POLICY_MIN_NOTICE_S * G_TIME_SPAN_SECOND);
     case INF_LEASE_ON_NOTICE:
       begin_terminating (self);
@@ -367,13 +366,13 @@ dispatch (InfLeaseMachine *self, const InfLeaseReadings *readings, const InfLeas
       self->suspension.waits_for_others = event->waits_for_others;
       return self->suspension.is_frozen ? INF_LEASE_DO_REPORT_STATE : 0;
     case INF_LEASE_ON_HOST_FAULT:
-      set_reason (self, event->reason, event->fault);
+      set_cause (self, event->cause, event->fault);
       /* Nothing can be saved without the first host, which has the job's folder and its output. */
       if (!readings->is_first_host || !event->fault->is_lost)
         return begin_stopping (self, NULL);
       return withdraw (self, NULL, now_us + INF_HOST_POLICY_NOTICE_S * G_TIME_SPAN_SECOND);
     case INF_LEASE_ON_FAILURE:
-      set_reason (self, event->reason, NULL);
+      set_cause (self, event->cause, NULL);
       break;
     case INF_LEASE_ON_EXIT:
     case INF_LEASE_ON_FIRST_HOST_EXIT:
@@ -381,26 +380,26 @@ dispatch (InfLeaseMachine *self, const InfLeaseReadings *readings, const InfLeas
         break;
       /* The other hosts run a step server, which exits only if it fails or is killed. */
       self->is_exit_unexpected = event->type == INF_LEASE_ON_EXIT && !readings->is_first_host
-                                 && self->phase == INF_LEASE_PHASE_RUNNING && !self->end_reason;
+                                 && self->phase == INF_LEASE_PHASE_RUNNING && !self->end_cause;
       self->phase = INF_LEASE_PHASE_EXITING;
       return INF_LEASE_DO_STOP_CLOCK | INF_LEASE_DO_NOTE_EXIT | INF_LEASE_DO_STOP_SANDBOX;
     case INF_LEASE_ON_END:
-      set_reason (self, event->reason, event->fault);
+      set_cause (self, event->cause, event->fault);
       return begin_stopping (self, NULL);
     case INF_LEASE_ON_OVER_DISK_LIMIT:
       self->retention = MAX (self->retention, INF_LEASE_RETAIN_BRIEFLY);
-      set_reason (self, event->reason, event->fault);
+      set_cause (self, event->cause, event->fault);
       return begin_stopping (self, NULL);
     case INF_LEASE_ON_DISCARD:
       self->retention = INF_LEASE_RETAIN_NOTHING;
-      return begin_stopping (self, event->reason);
+      return begin_stopping (self, event->cause);
     case INF_LEASE_ON_SANDBOX_STOPPED:
       advance (self, INF_LEASE_PHASE_EXITING, INF_LEASE_PHASE_EXITED);
       return self->phase == INF_LEASE_PHASE_STOPPING ? INF_LEASE_DO_FINISH_SPOOL : 0;
     case INF_LEASE_ON_SPOOL_FINISHED:
       /* Until now, the sandbox could report a better reason, such as its memory limit. */
       if (self->is_exit_unexpected)
-        set_reason (self, "the process that starts the job's ranks has exited", NULL);
+        set_cause (self, &(InfCause){ INF_CAUSE_STEP_SERVER_EXITED }, NULL);
       if (!advance (self, INF_LEASE_PHASE_STOPPING, INF_LEASE_PHASE_STOPPED))
         break;
       self->stopped.since_us = now_us;

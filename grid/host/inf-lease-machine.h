@@ -70,8 +70,8 @@ typedef struct
   } retention;
   InfLeaseSuspension suspension;
   gboolean is_exit_unexpected;
-  char *end_reason;   /* why this host ended the lease, or NULL */
-  InfHostFault fault; /* the other host that is the cause of @end_reason, if any */
+  InfCause *end_cause; /* why this host ended the lease, or NULL */
+  InfHostFault fault;  /* the other host that led to @end_cause, if any */
 } InfLeaseMachine;
 
 /* The current values of the clock, the meter and the lease's other parts. */
@@ -98,19 +98,19 @@ typedef enum
   INF_LEASE_ON_STAGING_FAILED,
   INF_LEASE_ON_LAUNCH,
   INF_LEASE_ON_VOUCHER,
-  INF_LEASE_ON_WITHDRAW,  /* with a reason and notice_s */
-  INF_LEASE_ON_OVERDRAWN, /* with a reason */
+  INF_LEASE_ON_WITHDRAW,  /* with a cause and notice_s */
+  INF_LEASE_ON_OVERDRAWN, /* with a cause */
   INF_LEASE_ON_NOTICE,
   INF_LEASE_ON_SIGNAL,           /* the submitter is about to send SIGTERM */
   INF_LEASE_ON_OWN_SUSPENSION,   /* with own_reason, which is none to resume */
   INF_LEASE_ON_OTHER_SUSPENSION, /* with waits_for_others */
-  INF_LEASE_ON_HOST_FAULT,       /* with a reason and its fault */
-  INF_LEASE_ON_FAILURE,          /* records its reason, but ends nothing */
+  INF_LEASE_ON_HOST_FAULT,       /* with a cause and its fault */
+  INF_LEASE_ON_FAILURE,          /* records its cause, but ends nothing */
   INF_LEASE_ON_EXIT,
   INF_LEASE_ON_FIRST_HOST_EXIT,
-  INF_LEASE_ON_END,             /* with a reason unless the end is normal, and perhaps a fault */
-  INF_LEASE_ON_OVER_DISK_LIMIT, /* with a reason, and perhaps a fault */
-  INF_LEASE_ON_DISCARD,         /* with a reason */
+  INF_LEASE_ON_END,             /* with a cause unless the end is normal, and perhaps a fault */
+  INF_LEASE_ON_OVER_DISK_LIMIT, /* with a cause, and perhaps a fault */
+  INF_LEASE_ON_DISCARD,         /* with a cause */
   INF_LEASE_ON_SANDBOX_STOPPED,
   INF_LEASE_ON_SPOOL_FINISHED,
   INF_LEASE_ON_SAVED,
@@ -121,7 +121,7 @@ typedef enum
 typedef struct
 {
   InfLeaseEventType type;
-  const char *reason;
+  const InfCause *cause;
   union
   {
     const InfHostFault *fault;

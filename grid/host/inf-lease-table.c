@@ -94,7 +94,7 @@ end_leases_of_removed_nodes (InfLeaseTable *self)
 
       if (submitter && submitter->is_removed && inf_host_lease_holds_slots (lease)
           && !inf_host_lease_is_stopping (lease))
-        inf_host_lease_end_async (lease, "the submitter was removed from the grid", NULL, NULL);
+        inf_host_lease_end_async (lease, &(InfCause){ INF_CAUSE_SUBMITTER_REMOVED }, NULL, NULL);
     }
 }
 
@@ -109,18 +109,14 @@ on_charge_timer (gpointer user_data)
 
 /* Keeps the bill of @lease, and an explanation for its submitter. */
 static void
-record_deletion (InfLeaseTable *self, InfHostLease *lease, const char *purpose)
+record_deletion (InfLeaseTable *self, InfHostLease *lease, InfCauseCode code)
 {
   g_autoptr (GBytes) bill
       = inf_host_payments_make_bill (inf_host_lease_get_parts (lease)->payments);
-  const char *end_reason = inf_host_lease_get_end_reason (lease);
-  g_autofree char *age = inf_quantity_format_duration (
-      MAX (g_get_real_time () - inf_host_lease_get_ended_unix_us (lease), 0));
-  g_autofree char *reason = g_strdup_printf ("%s%sthe files were deleted after %s %s", end_reason,
-                                             *end_reason ? "; " : "", age, purpose);
+  gint64 age_us = g_get_real_time () - inf_host_lease_get_ended_unix_us (lease);
   InfDeletedLease deleted = { .submitter = *inf_host_lease_get_submitter (lease),
-                              .stopped = { bill, (char *)end_reason },
-                              .reason = reason };
+                              .stopped = { bill, inf_host_lease_get_end_cause (lease) },
+                              .cause = &(InfCause){ code, .duration_us = MAX (age_us, 0) } };
 
   memcpy (deleted.lease_id, inf_host_lease_get_terms (lease)->lease_id, sizeof deleted.lease_id);
   if (bill)
@@ -140,7 +136,7 @@ on_lease_changed (InfHostLease *lease, gpointer user_data)
   if (inf_host_lease_get_state (lease) != INF_HOST_LEASE_CLOSED)
     return;
   if (inf_host_lease_is_over_disk_limit (lease))
-    record_deletion (self, lease, "to free disk space");
+    record_deletion (self, lease, INF_CAUSE_DELETED_FOR_SPACE);
   if (self->is_removal_pending)
     return;
   self->is_removal_pending = TRUE;
@@ -255,7 +251,7 @@ inf_lease_table_make_room (InfLeaseTable *self, const InfPeerId *submitter, guin
     }
   if (!oldest)
     return FALSE;
-  record_deletion (self, oldest, "because the host had too many results");
+  record_deletion (self, oldest, INF_CAUSE_DELETED_FOR_COUNT);
   inf_host_lease_handle (oldest, INF_LEASE_ON_CLOSE);
   return TRUE;
 }
@@ -344,8 +340,8 @@ inf_lease_table_find_for (InfLeaseTable *self, InfRpcCall *call, const guint8 *l
     return lease;
   const InfDeletedLease *deleted
       = inf_deleted_leases_lookup (self->deleted, lease_id, inf_rpc_get_peer_id (call));
-  inf_rpc_return_new_error (call, INF_ERROR_NOT_FOUND, "%s",
-                            deleted ? deleted->reason : "no such lease");
+  g_autofree char *text = deleted ? inf_deleted_lease_explain (deleted) : NULL;
+  inf_rpc_return_new_error (call, INF_ERROR_NOT_FOUND, "%s", text ?: "no such lease");
   return NULL;
 }
 
@@ -408,7 +404,7 @@ on_one_ended (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /* Calls inf_host_lease_withdraw_async() on each of @chosen, which may change meanwhile. */
 void
-inf_lease_table_withdraw_async (InfLeaseTable *self, GPtrArray *chosen, const char *reason,
+inf_lease_table_withdraw_async (InfLeaseTable *self, GPtrArray *chosen, InfCauseCode code,
                                 guint notice_s, GAsyncReadyCallback callback, gpointer user_data)
 {
   g_autoptr (GTask) task = g_task_new (self, NULL, callback, user_data);
@@ -420,7 +416,7 @@ inf_lease_table_withdraw_async (InfLeaseTable *self, GPtrArray *chosen, const ch
   g_task_set_task_data (task, pending, g_free);
   *pending = leases->len;
   for (guint i = 0; i < leases->len; i++)
-    inf_host_lease_withdraw_async (leases->pdata[i], reason, notice_s, on_one_ended,
+    inf_host_lease_withdraw_async (leases->pdata[i], code, notice_s, on_one_ended,
                                    g_object_ref (task));
   if (leases->len == 0)
     g_task_return_boolean (task, TRUE);

@@ -46,6 +46,6 @@ GPtrArray *inf_lease_table_list (InfLeaseTable *table);
 guint inf_lease_table_count_active (InfLeaseTable *table);
 gboolean inf_lease_table_has (InfLeaseTable *table, gboolean (*matches) (InfHostLease *));
 gboolean inf_lease_table_is_idle (InfLeaseTable *table);
-void inf_lease_table_withdraw_async (InfLeaseTable *table, GPtrArray *chosen, const char *reason,
+void inf_lease_table_withdraw_async (InfLeaseTable *table, GPtrArray *chosen, InfCauseCode code,
                                      guint notice_s, GAsyncReadyCallback callback,
                                      gpointer user_data);

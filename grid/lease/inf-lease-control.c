@@ -50,13 +50,20 @@ static const InfField fault_fields[] = {
   { "host-index", INF_UINT32 (InfHostFault, host_index) },
   { "lost", INF_BOOLEAN (InfHostFault, is_lost) },
   { "over-limit", INF_BOOLEAN (InfHostFault, is_over_limit) },
-  { "reason", INF_STRING (InfHostFault, reason), .max = MAX_REASON_BYTES,
-    .flags = INF_FIELD_SANITIZED | INF_FIELD_NULLABLE },
+  { "reason", INF_HOST_CAUSE_TEXT (InfHostFault, cause) },
   { "reclaimed", INF_BOOLEAN (InfHostFault, is_reclaimed), .flags = INF_FIELD_OPTIONAL },
-  { "exceeded-memory-bytes", INF_UINT64 (InfHostFault, exceeded_memory_bytes),
-    .flags = INF_FIELD_OPTIONAL },
 };
 const InfRecordType inf_host_fault_type = { "host fault", INF_FIELDS (InfHostFault, fault_fields) };
+
+/* Returns: a copy of @fault, whose cause the caller releases */
+InfHostFault
+inf_host_fault_copy (const InfHostFault *fault)
+{
+  InfHostFault copy = *fault;
+
+  copy.cause = inf_cause_copy (fault->cause);
+  return copy;
+}
 
 static const InfField heartbeat_fields[] = {
   { "job-id", INF_FIXED_BYTES (InfJobHeartbeat, job_id) },
@@ -80,8 +87,7 @@ static const InfField followed_fields[] = {
   { "data", INF_BYTES (InfLeaseFollowed, data) },
   { "has-more", INF_BOOLEAN (InfLeaseFollowed, has_more) },
   { "stopped", INF_BOOLEAN (InfLeaseFollowed, is_stopped) },
-  { "reason", INF_STRING (InfLeaseFollowed, reason), .max = MAX_REASON_BYTES,
-    .flags = INF_FIELD_SANITIZED | INF_FIELD_NULLABLE },
+  { "reason", INF_HOST_CAUSE_TEXT (InfLeaseFollowed, cause) },
   { "fault", INF_RECORD (InfLeaseFollowed, fault, inf_host_fault_type) },
   { "served-ms", INF_UINT64 (InfLeaseFollowed, served_ms) },
   { "network", INF_RECORD (InfLeaseFollowed, network, inf_network_use_type) },
@@ -111,14 +117,11 @@ const InfRecordType inf_lease_stop_type
 static const InfField stopped_fields[] = {
   { "bill", INF_BYTES (InfLeaseStopped, bill), .flags = INF_FIELD_NULLABLE },
   { "over-limit", INF_BOOLEAN (InfLeaseStopped, is_over_limit) },
-  { "reason", INF_STRING (InfLeaseStopped, reason), .max = MAX_REASON_BYTES,
-    .flags = INF_FIELD_SANITIZED | INF_FIELD_NULLABLE },
+  { "reason", INF_HOST_CAUSE_TEXT (InfLeaseStopped, cause) },
   { "network", INF_RECORD (InfLeaseStopped, network, inf_network_use_type) },
   { "resources", INF_RECORD (InfLeaseStopped, resources, inf_resource_use_type),
     .flags = INF_FIELD_OPTIONAL },
   { "reclaimed", INF_BOOLEAN (InfLeaseStopped, is_reclaimed), .flags = INF_FIELD_OPTIONAL },
-  { "exceeded-memory-bytes", INF_UINT64 (InfLeaseStopped, exceeded_memory_bytes),
-    .flags = INF_FIELD_OPTIONAL },
 };
 const InfRecordType inf_lease_stopped_type
     = { "lease stop reply", INF_FIELDS (InfLeaseStopped, stopped_fields) };

@@ -4,6 +4,7 @@
 #include "common/record/inf-record.h"
 #include "discovery/identity/inf-peer-id.h"
 #include "libinfinity/spec/inf-job-id.h"
+#include "libinfinity/views/inf-cause.h"
 #include "libinfinity/views/inf-network-use.h"
 #include "libinfinity/views/inf-suspension.h"
 
@@ -75,10 +76,9 @@ typedef struct
 /**
  * InfLeaseStopped:
  * @bill: (nullable): the signed bill; %NULL if the host never received a payment
- * @reason: (nullable): why the host ended the lease; %NULL if the submitter ended it
+ * @cause: (nullable): why the host ended the lease; %NULL if the submitter ended it
  * @is_over_limit: see #InfHostFault
  * @is_reclaimed: likewise
- * @exceeded_memory_bytes: likewise
  * @network: the final value; a short job can end before this host replies to `lease.follow`
  *
  * The reply to `lease.stop`.
@@ -86,12 +86,11 @@ typedef struct
 typedef struct
 {
   GBytes *bill;
-  char *reason;
+  InfCause *cause;
   gboolean is_over_limit;
   InfNetworkUse network;
   InfResourceUse resources;
   gboolean is_reclaimed;
-  guint64 exceeded_memory_bytes;
 } InfLeaseStopped;
 
 /**
@@ -165,11 +164,10 @@ typedef struct
  * InfHostFault:
  * @host_index: the host's index in the job's network; 0 if no host has failed
  * @is_lost: whether it became unreachable; otherwise it ended the job
- * @reason: (nullable): why it ended the job
+ * @cause: (nullable): why it ended the job
  * @is_over_limit: the job used too much memory or disk space there, or too many processes. Without
  *   @host_index, this describes the sender
  * @is_reclaimed: likewise, that the owner has stopped the job or the node
- * @exceeded_memory_bytes: with @is_over_limit, the limit if it is that for memory; otherwise 0
  *
  * The failure of one of a job's hosts.
  */
@@ -177,10 +175,9 @@ typedef struct
 {
   guint host_index;
   gboolean is_lost;
-  char *reason;
+  InfCause *cause;
   gboolean is_over_limit;
   gboolean is_reclaimed;
-  guint64 exceeded_memory_bytes;
 } InfHostFault;
 
 /* The request and the reply of `lease.heartbeat`: whether the job has ended on the sender, and why
@@ -196,6 +193,7 @@ typedef struct
 } InfJobHeartbeat;
 
 extern const InfRecordType inf_host_fault_type, inf_heartbeat_type;
+InfHostFault inf_host_fault_copy (const InfHostFault *fault);
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobHeartbeat, inf_record_unref)
 
 #define INF_LEASE_FOLLOW_MAX_BYTES (512 * 1024)
@@ -214,8 +212,8 @@ typedef struct
  * @data: whole frames; see inf-spool-frame.h
  * @has_more: whether the spool goes on after @data
  * @is_stopped: whether no process is left, so that the spool is complete
- * @reason: (nullable): why the host ended the lease
- * @fault: the other host whose failure is the cause of @reason, if any
+ * @cause: (nullable): why the host ended the lease
+ * @fault: the other host whose failure led to @cause, if any
  * @served_ms: the running time so far
  * @is_contended: whether another submitter waits for the host's slots
  * @suspension: why the job is frozen on this host, if it is. A change ends the host's delay
@@ -228,7 +226,7 @@ typedef struct
   GBytes *data;
   gboolean has_more;
   gboolean is_stopped;
-  char *reason;
+  InfCause *cause;
   InfHostFault fault;
   guint64 served_ms;
   InfNetworkUse network;

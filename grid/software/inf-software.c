@@ -35,8 +35,8 @@ static const InfField software_fields[] = {
   { "launcher", INF_FILENAME (InfSoftware, launcher), .flags = INF_FIELD_NULLABLE },
   { "warnings", INF_FILENAMES (InfSoftware, old_warnings) },
   { "uses-mpi", INF_BOOLEAN (InfSoftware, uses_mpi), .flags = INF_FIELD_OPTIONAL },
-  { "notice-lists", INF_LIST (InfSoftware, old_lists, inf_notice_list_view_type),
-    .max = G_MAXINT32, .flags = INF_FIELD_OPTIONAL },
+  { "notice-lists", INF_LIST (InfSoftware, old_lists, inf_notice_list_view_type), .max = G_MAXINT32,
+    .flags = INF_FIELD_OPTIONAL },
   { "notices", INF_NOTICES (InfSoftware, notices), .flags = INF_FIELD_OPTIONAL },
 };
 const InfRecordType inf_software_type

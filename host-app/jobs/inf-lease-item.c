@@ -100,14 +100,14 @@ derive (gpointer item)
   self->search_text = g_strjoin (" ", self->name, lease->program, lease->submitter_name, NULL);
   self->status = format_status (lease);
   /* A host has a reason only if it ended the job. It does not learn the job's outcome. */
-  self->end_text
-      = g_strdup (*lease->end_reason || self->can_stop ? lease->end_reason : _ ("Job ended"));
+  self->end_text = inf_cause_explain (lease->end_cause, INF_CAUSE_STYLE_MESSAGE)
+                       ?: g_strdup (self->can_stop ? "" : _ ("Job ended"));
   self->end_text[0] = g_ascii_toupper (self->end_text[0]);
   self->duration_text = inf_ui_format_duration (get_duration_us (lease));
   g_autofree char *cores
       = g_strdup_printf (ngettext ("%u core", "%u cores", lease->slots), lease->slots);
   self->summary = g_strjoin (" · ", self->duration_text, cores,
-                             *lease->end_reason ? self->end_text : NULL, NULL);
+                             lease->end_cause ? self->end_text : NULL, NULL);
   self->time_limit_text = lease->time_limit_us
                               ? inf_ui_format_duration (MIN (lease->time_limit_us, G_MAXINT64))
                               : g_strdup ("");

@@ -347,21 +347,25 @@ merge (InfScriptRequest *request, InfJobSpec *spec, GError **error)
 
 /* Adds the notices about what @request has ignored in @file_name. */
 static void
-add_notices (GPtrArray *notices, const InfScriptRequest *request, const InfJobSpec *spec, const char *file_name)
+add_notices (GPtrArray *notices, const InfScriptRequest *request, const InfJobSpec *spec,
+             const char *file_name)
 {
   g_autofree char *options = g_strjoinv (", ", (char **)request->ignored->pdata);
 
   if (*options)
-    inf_notices_add (notices, &(InfCause){ INF_CAUSE_DIRECTIVES_IGNORED, .program = file_name, .other = options });
+    inf_notices_add (notices, &(InfCause){ INF_CAUSE_DIRECTIVES_IGNORED, .program = file_name,
+                                           .other = options });
   if (request->has_late_directives)
-    inf_notices_add (notices, &(InfCause){ INF_CAUSE_LATE_DIRECTIVES_IGNORED, .program = file_name });
+    inf_notices_add (notices,
+                     &(InfCause){ INF_CAUSE_LATE_DIRECTIVES_IGNORED, .program = file_name });
   if (request->names_gpu_partition && spec->gpus == 0 && !spec->ignores_gpus)
-    inf_notices_add (notices, &(InfCause){ INF_CAUSE_PARTITION_GPUS_IGNORED, .program = file_name });
+    inf_notices_add (notices,
+                     &(InfCause){ INF_CAUSE_PARTITION_GPUS_IGNORED, .program = file_name });
 }
 
 static gboolean
-apply (InfJobSpec *spec, const char *text, char **excused, const char *file_name, GPtrArray *notices,
-       GError **error)
+apply (InfJobSpec *spec, const char *text, char **excused, const char *file_name,
+       GPtrArray *notices, GError **error)
 {
   g_autoptr (InfJobSpec) wanted = inf_record_new (&inf_job_spec_type);
   g_autoptr (GPtrArray) ignored = g_ptr_array_new_null_terminated (1, g_free, TRUE);

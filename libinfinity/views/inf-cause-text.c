@@ -317,7 +317,10 @@ describe (const InfCause *cause, InfCauseStyle style)
     return g_strdup (_ ("unknown"));
   if (cause->code == INF_CAUSE_STORED_TEXT)
     return inf_hint_remove (cause->text);
-  g_autofree char *detail = cause->because ? describe (cause->because, style) : g_strdup (cause->detail);
+  if (cause->code == INF_CAUSE_SYSTEM_MESSAGE)
+    return g_strdup (*cause->detail ? cause->detail : _ ("unknown"));
+  g_autofree char *detail
+      = cause->because ? describe (cause->because, style) : g_strdup (cause->detail);
   /* These details are complete messages, which the code's text would only repeat. */
   if (is_message (style) && *detail
       && (cause->code == INF_CAUSE_SAVING_FAILED || cause->code == INF_CAUSE_NODE_FAILED

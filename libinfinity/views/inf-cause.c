@@ -1,8 +1,11 @@
 #include "libinfinity/views/inf-cause-code.h"
 
+#include <string.h>
+
 /* Encodes causes, and finds their remedies. */
 
 #define MAX_DEPTH 8
+#define MAX_TEXT_BYTES 3000
 
 /* Returns: whether a member has its zero value, an empty string or an empty list */
 static gboolean
@@ -64,7 +67,7 @@ read_field (InfCause *cause, InfCauseField field, GVariant *dictionary)
   return !value || inf_field_set (row, cause, value, NULL);
 }
 
-/* A host sets only the fields that its code lists. So it cannot add a remedy or another cause. */
+/* A host sets only the fields that its code lists. So it cannot add a remedy. */
 static InfCause *
 decode (GVariant *value, bool is_from_host)
 {
@@ -82,6 +85,14 @@ decode (GVariant *value, bool is_from_host)
       bool is_allowed = is_from_host ? inf_cause_code_has_field (cause->code, i)
                                      : may_have_field (cause->code, i);
 
+      if (is_allowed && is_from_host && i == BECAUSE)
+        {
+          g_autoptr (GVariant) inner
+              = g_variant_lookup_value (value, "because", G_VARIANT_TYPE_VARDICT);
+
+          cause->because = decode (inner, true);
+          continue;
+        }
       /* An unknown remedy does not affect the explanation. */
       if (is_allowed && !read_field (cause, i, value) && i != REMEDY)
         return NULL;
@@ -111,6 +122,51 @@ inf_cause_copy (const InfCause *cause)
   g_autoptr (GVariant) value = g_variant_ref_sink (inf_cause_to_variant (cause));
 
   return inf_cause_from_variant (value);
+}
+
+/* Replaces *@member with a copy of @cause, which may be %NULL or refer to the old one. */
+void
+inf_cause_set (InfCause **member, const InfCause *cause)
+{
+  g_autoptr (InfCause) old = *member;
+
+  *member = inf_cause_copy (cause);
+}
+
+/* Returns: (transfer full): @cause in the text format of GVariant, or "" if it is %NULL */
+char *
+inf_cause_to_text (const InfCause *cause)
+{
+  g_autoptr (GVariant) value = g_variant_ref_sink (inf_cause_to_variant (cause));
+
+  return cause ? g_variant_print (value, FALSE) : g_strdup ("");
+}
+
+/**
+ * inf_cause_from_host_text:
+ * @text: (nullable): untrusted; from inf_cause_to_text(), or a sentence of an earlier release
+ *
+ * Returns: (transfer full) (nullable): a cause that a host may report; %NULL only if @text is empty
+ */
+InfCause *
+inf_cause_from_host_text (const char *text)
+{
+  if (!text || !*text)
+    return NULL;
+  g_autoptr (GVariant) value
+      = strlen (text) <= MAX_TEXT_BYTES
+            ? g_variant_parse (G_VARIANT_TYPE_VARDICT, text, NULL, NULL, NULL)
+            : NULL;
+  if (!value)
+    return inf_cause_copy (&(InfCause){ INF_CAUSE_SYSTEM_MESSAGE, .detail = text });
+  return decode (value, true) ?: inf_cause_copy (&(InfCause){ INF_CAUSE_NO_CAUSE_GIVEN });
+}
+
+/* Returns: the English text of a @code without fields */
+const char *
+inf_cause_code_get_text (InfCauseCode code)
+{
+  return inf_cause_rows[code].text;
 }
 
 /* Returns whether two causes, which may be %NULL, say the same. */
@@ -212,9 +268,11 @@ add_texts (InfCause *cause)
   if (!cause)
     return;
   if (cause->because)
-    inf_set_string ((char **)&cause->detail, inf_cause_explain (cause->because, INF_CAUSE_STYLE_MESSAGE));
+    inf_set_string ((char **)&cause->detail,
+                    inf_cause_explain (cause->because, INF_CAUSE_STYLE_MESSAGE));
   if (cause->then && cause->then->topic == INF_TOPIC_SOFTWARE)
-    inf_set_string ((char **)&cause->advice, inf_cause_explain (cause->then, INF_CAUSE_STYLE_MESSAGE));
+    inf_set_string ((char **)&cause->advice,
+                    inf_cause_explain (cause->then, INF_CAUSE_STYLE_MESSAGE));
   add_texts (cause->first);
   add_texts (cause->then);
 }
@@ -247,6 +305,19 @@ unpack_host_cause (const InfField *field, gpointer member, GVariant *value, GErr
   return inf_field_reject (error, "must be a cause that a host may report");
 }
 
+static GVariant *
+pack_cause_text (const InfField *field, gconstpointer member)
+{
+  return g_variant_new_take_string (inf_cause_to_text (*(InfCause *const *)member));
+}
+
+static gboolean
+unpack_cause_text (const InfField *field, gpointer member, GVariant *value, GError **error)
+{
+  *(InfCause **)member = inf_cause_from_host_text (g_variant_get_string (value, NULL));
+  return TRUE;
+}
+
 static void
 clear_cause (const InfField *field, gpointer member)
 {
@@ -256,3 +327,5 @@ clear_cause (const InfField *field, gpointer member)
 const InfFieldType inf_field_cause = { "a{sv}", pack_cause, unpack_cause, clear_cause };
 const InfFieldType inf_field_host_cause = { "a{sv}", pack_cause, unpack_host_cause, clear_cause };
 const InfFieldType inf_field_shown_cause = { "a{sv}", pack_shown_cause, unpack_cause, clear_cause };
+const InfFieldType inf_field_host_cause_text
+    = { "s", pack_cause_text, unpack_cause_text, clear_cause };

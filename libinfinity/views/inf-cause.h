@@ -133,14 +133,22 @@ typedef enum
 #define INF_CAUSE(S, m) INF_MEMBER (S, m, inf_field_cause, INF_IS (S, m, InfCause *))
 /* Likewise in a message from a host, which can send only the codes that are listed for hosts. */
 #define INF_HOST_CAUSE(S, m) INF_MEMBER (S, m, inf_field_host_cause, INF_IS (S, m, InfCause *))
+/* Likewise as a string from inf_cause_to_text(), where earlier releases stored a sentence. */
+#define INF_HOST_CAUSE_TEXT(S, m)                                                                  \
+  INF_MEMBER (S, m, inf_field_host_cause_text, INF_IS (S, m, InfCause *))
 /* Likewise in a view, where `detail` and `advice` also have the English text of nested causes. */
 #define INF_SHOWN_CAUSE(S, m) INF_MEMBER (S, m, inf_field_shown_cause, INF_IS (S, m, InfCause *))
-extern const InfFieldType inf_field_cause, inf_field_host_cause, inf_field_shown_cause;
+extern const InfFieldType inf_field_cause, inf_field_host_cause, inf_field_host_cause_text,
+    inf_field_shown_cause;
 
 GVariant *inf_cause_to_variant (const InfCause *cause);
 InfCause *inf_cause_from_variant (GVariant *value);
+char *inf_cause_to_text (const InfCause *cause);
+InfCause *inf_cause_from_host_text (const char *text);
+const char *inf_cause_code_get_text (InfCauseCode code);
 char *inf_cause_format_time (gint64 unix_us);
 InfCause *inf_cause_copy (const InfCause *cause);
+void inf_cause_set (InfCause **member, const InfCause *cause);
 gboolean inf_cause_equal (const InfCause *one, const InfCause *other);
 gboolean inf_cause_is (const InfCause *cause, InfCauseCode code);
 gboolean inf_cause_is_suspension (const InfCause *cause);

@@ -33,6 +33,8 @@ static const InfField lease_fields[] = {
     .help = "When it was signed" },
   { "ended-unix", INF_INT64 (InfLeaseView, ended_unix), .unit = INF_UNIT_UNIX_MICROSECONDS,
     .help = "When it ended, or 0" },
+  { "end-cause", INF_SHOWN_CAUSE (InfLeaseView, end_cause),
+    .help = "The machine-readable 'end-reason'; may be empty" },
   { "end-reason", INF_STRING (InfLeaseView, end_reason),
     .help = "Why this host ended it, or empty" },
   { "price", INF_UINT64 (InfLeaseView, price), .unit = INF_UNIT_MICROCREDITS,

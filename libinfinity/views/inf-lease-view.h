@@ -1,6 +1,7 @@
 #pragma once
 
 #include "common/record/inf-record.h"
+#include "libinfinity/views/inf-cause.h"
 #include "libinfinity/views/inf-suspension.h"
 
 /**
@@ -44,6 +45,7 @@ typedef struct
   InfHostLeaseState state;
   gint64 since_unix;
   gint64 ended_unix;
+  InfCause *end_cause;
   const char *end_reason;
   guint64 price;
   guint64 earned;

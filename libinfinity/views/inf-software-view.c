@@ -26,7 +26,8 @@ complete_software (gpointer record, GError **error)
     {
       g_autofree char *text = g_strconcat ("Warning: ", *warning, NULL);
 
-      inf_notices_add_stored_text (software->notices, text, INF_TOPIC_SOFTWARE, INF_SEVERITY_WARNING);
+      inf_notices_add_stored_text (software->notices, text, INF_TOPIC_SOFTWARE,
+                                   INF_SEVERITY_WARNING);
     }
   if (software->warnings[0])
     return TRUE;
@@ -44,7 +45,8 @@ complete_software (gpointer record, GError **error)
 }
 
 const InfRecordType inf_software_view_type
-    = { "software", INF_FIELDS (InfSoftwareView, software_fields), INF_RECORD_DICTIONARY, .check = complete_software };
+    = { "software", INF_FIELDS (InfSoftwareView, software_fields), INF_RECORD_DICTIONARY,
+        .check = complete_software };
 
 static const InfField software_part_fields[] = {
   { "kind", INF_ENUM (InfSoftwarePartView, kind, kind_names) },

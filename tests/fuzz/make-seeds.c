@@ -634,7 +634,9 @@ write_job_messages (void)
   write_job_message (&inf_lease_ref_type, &(InfLeaseRef){ { 1 } });
   write_job_message (&inf_lease_status_type, &(InfLeaseStatus){ { 1 }, 0.5, text });
   write_job_message (&inf_lease_stop_type, &(InfLeaseStop){ { 1 }, text });
-  write_job_message (&inf_lease_stopped_type, &(InfLeaseStopped){ data, text });
+  write_job_message (
+      &inf_lease_stopped_type,
+      &(InfLeaseStopped){ data, &(InfCause){ INF_CAUSE_SYSTEM_MESSAGE, .detail = text } });
   write_job_message (&inf_lease_usage_type, &(InfLeaseUsage){ 1, 2 });
   write_job_message (&inf_net_header_type, &(InfNetHeader){ { 1 }, 1, 4000, 2, 5000 });
   write_job_message (&inf_direct_request_type, &(InfDirectRequest){ { { 1 }, 2, 4000, 3, 5000 } });

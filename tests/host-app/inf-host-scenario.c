@@ -84,6 +84,10 @@ make_lease (const char *id, const char *client, const char *program, const char 
   g_variant_dict_insert (&dict, "time-limit-us", "t", (guint64)(ended_unix ? 0 : G_TIME_SPAN_HOUR));
   g_variant_dict_insert (&dict, "progress", "d", g_str_equal (state, "running") ? 0.64 : -1.0);
   g_variant_dict_insert (&dict, "end-reason", "s", end_reason);
+  if (*end_reason)
+    g_variant_dict_insert_value (
+        &dict, "end-cause",
+        g_variant_new_parsed ("{'code': <'system-message'>, 'detail': <%s>}", end_reason));
   return g_variant_dict_end (&dict);
 }
 

@@ -173,11 +173,11 @@ find_job (InfNode *node, const char *prefix, GError **error)
   return NULL;
 }
 
-/* Stops a lease, and reports @reason to its submitter.
+/* Stops a lease, and reports @code to its submitter.
  *
  * Returns: whether this is the first request to stop it */
 gboolean
-inf_ops_withdraw_lease (InfOp *op, const char *prefix, const char *reason, GError **error)
+inf_ops_withdraw_lease (InfOp *op, const char *prefix, InfCauseCode code, GError **error)
 {
   InfHostService *host = inf_node_get_host_service (op->node);
   InfHostedJob *job = find_job (op->node, prefix, error);
@@ -191,7 +191,7 @@ inf_ops_withdraw_lease (InfOp *op, const char *prefix, const char *reason, GErro
   else
     inf_host_admission_refuse_job (host->admission,
                                    inf_host_lease_get_terms (job->leases->pdata[0])->job_id);
-  inf_lease_table_withdraw_async (host->leases, job->leases, reason,
+  inf_lease_table_withdraw_async (host->leases, job->leases, code,
                                   inf_node_get_settings (op->node)->grace_s, inf_op_on_done, op);
   return is_first;
 }
@@ -199,7 +199,7 @@ inf_ops_withdraw_lease (InfOp *op, const char *prefix, const char *reason, GErro
 void
 inf_ops_stop_lease (InfOp *op, const char *prefix, GError **error)
 {
-  inf_ops_withdraw_lease (op, prefix, "the owner stopped it", error);
+  inf_ops_withdraw_lease (op, prefix, INF_CAUSE_STOPPED_BY_OWNER, error);
 }
 
 GVariant *

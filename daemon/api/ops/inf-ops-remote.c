@@ -233,7 +233,8 @@ apply_change (InfOp *op, const InfRemoteRequest *request, const InfMember *calle
   if (!inf_history_add_change (history, caller->name, caller_id, command, error))
     return;
   if (request->action == INF_REMOTE_STOP_LEASE)
-    has_stopped = inf_ops_withdraw_lease (op, request->lease, "an administrator stopped it", error);
+    has_stopped
+        = inf_ops_withdraw_lease (op, request->lease, INF_CAUSE_STOPPED_BY_ADMINISTRATOR, error);
   else if (request->action == INF_REMOTE_SET     ? set_policy (op->node, request->policy, error)
            : request->action == INF_REMOTE_PAUSE ? inf_ops_pause_remotely (
                  op->node, request->until, request->seconds, request->running, error)

@@ -61,7 +61,7 @@ gboolean inf_ops_resume_remotely (InfNode *node, GError **error);
 void inf_ops_call_nodes (InfOp *op, const char *target, GVariant *request, GError **error);
 void inf_ops_serve_remote_calls (InfNode *node);
 GVariant *inf_ops_list_changes (InfNode *node, GError **error);
-gboolean inf_ops_withdraw_lease (InfOp *op, const char *prefix, const char *reason, GError **error);
+gboolean inf_ops_withdraw_lease (InfOp *op, const char *prefix, InfCauseCode code, GError **error);
 void inf_ops_stop_lease (InfOp *op, const char *prefix, GError **error);
 GVariant *inf_ops_read_lease_log (InfNode *node, const char *prefix, guint64 offset,
                                   GError **error);

@@ -20,6 +20,15 @@ is_away (InfNode *node, const InfPeerId *peer_id)
   return !info || (info->state != INF_PEER_ALIVE && info->state != INF_PEER_SUSPECT);
 }
 
+static GVariant *
+encode_view (InfLeaseView view)
+{
+  g_autofree char *end_reason = inf_cause_explain (view.end_cause, INF_CAUSE_STYLE_MESSAGE);
+
+  view.end_reason = end_reason;
+  return inf_record_to_variant (&inf_lease_view_type, &view);
+}
+
 /* The result borrows from its arguments. */
 static InfLeaseView
 make_past_view (const InfPastLease *lease, const char *title)
@@ -37,7 +46,7 @@ make_past_view (const InfPastLease *lease, const char *title)
     .state = INF_HOST_LEASE_CLOSED,
     .since_unix = lease->since_unix_us,
     .ended_unix = lease->ended_unix_us,
-    .end_reason = lease->end_reason,
+    .end_cause = lease->end_cause,
     .price = lease->price_ucredits,
     .earned = lease->earned_ucredits,
     .cpu_milli = -1,
@@ -99,9 +108,9 @@ inf_view_describe_lease (InfNode *node, InfHostedJob *job)
       view.memory_used_bytes = MAX (view.memory_used_bytes, 0);
       view.ended_unix = 0;
       view.kept_until_unix = 0;
-      view.end_reason = "";
+      view.end_cause = NULL;
     }
-  return inf_record_to_variant (&inf_lease_view_type, &view);
+  return encode_view (view);
 }
 
 GVariant *
@@ -121,9 +130,7 @@ describe_past_lease (InfNode *node, const InfPastLease *lease)
 {
   g_autofree char *title
       = inf_builtin_catalog_dup_title (inf_node_get_builtins (node), lease->program);
-  const InfLeaseView view = make_past_view (lease, title);
-
-  return inf_record_to_variant (&inf_lease_view_type, &view);
+  return encode_view (make_past_view (lease, title));
 }
 
 GVariant *

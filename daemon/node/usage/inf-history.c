@@ -112,6 +112,8 @@ inf_history_list_samples (InfHistory *history, gint64 since_unix_us, GError **er
 gboolean
 inf_history_put_lease (InfHistory *history, const InfPastLease *lease, GError **error)
 {
+  g_autofree char *cause = inf_cause_to_text (lease->end_cause);
+
   return inf_db_execute (history->db, error,
                          lease->is_running ? "INSERT OR IGNORE INTO running VALUES (?)"
                                            : "DELETE FROM running WHERE id = ?",
@@ -120,11 +122,11 @@ inf_history_put_lease (InfHistory *history, const InfPastLease *lease, GError **
              history->db, error,
              "INSERT OR REPLACE INTO leases VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
              INF_DB_TEXT (lease->id), INF_DB_TEXT (lease->job), INF_DB_TEXT (lease->submitter),
-             INF_DB_TEXT (lease->submitter_name), INF_DB_TEXT (lease->program),
-             INF_DB_TEXT (lease->end_reason), INF_DB_INT (lease->slots),
-             INF_DB_INT (lease->since_unix_us), INF_DB_INT (lease->ended_unix_us),
-             INF_DB_UINT (lease->price_ucredits), INF_DB_UINT (lease->earned_ucredits),
-             INF_DB_UINT (lease->closed_ucredits), INF_DB_TEXT (lease->job_name ?: ""))
+             INF_DB_TEXT (lease->submitter_name), INF_DB_TEXT (lease->program), INF_DB_TEXT (cause),
+             INF_DB_INT (lease->slots), INF_DB_INT (lease->since_unix_us),
+             INF_DB_INT (lease->ended_unix_us), INF_DB_UINT (lease->price_ucredits),
+             INF_DB_UINT (lease->earned_ucredits), INF_DB_UINT (lease->closed_ucredits),
+             INF_DB_TEXT (lease->job_name ?: ""))
          && inf_db_execute (history->db, error,
                             "DELETE FROM leases WHERE id IN"
                             " (SELECT id FROM leases ORDER BY ended DESC LIMIT -1 OFFSET ?)",
@@ -140,7 +142,7 @@ inf_past_lease_free (InfPastLease *lease)
   g_free (lease->submitter);
   g_free (lease->submitter_name);
   g_free (lease->program);
-  g_free (lease->end_reason);
+  inf_record_unref (lease->end_cause);
   g_free (lease);
 }
 
@@ -150,20 +152,22 @@ read_leases (InfDbQuery *query)
   g_autoptr (GPtrArray) leases
       = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_past_lease_free);
   InfPastLease row = { 0 };
-  char **texts[]
-      = { &row.id,      &row.job,       &row.job_name, &row.submitter, &row.submitter_name,
-          &row.program, &row.end_reason };
+  char *cause = NULL;
+  char **texts[] = { &row.id,      &row.job, &row.job_name, &row.submitter, &row.submitter_name,
+                     &row.program, &cause };
 
-  while (inf_db_next (
-      query, INF_DB_INTO (row.id), INF_DB_INTO (row.job), INF_DB_INTO (row.submitter),
-      INF_DB_INTO (row.submitter_name), INF_DB_INTO (row.program), INF_DB_INTO (row.end_reason),
-      INF_DB_INTO (row.slots), INF_DB_INTO (row.since_unix_us), INF_DB_INTO (row.ended_unix_us),
-      INF_DB_INTO (row.price_ucredits), INF_DB_INTO (row.earned_ucredits),
-      INF_DB_INTO (row.closed_ucredits), INF_DB_INTO (row.job_name)))
+  while (inf_db_next (query, INF_DB_INTO (row.id), INF_DB_INTO (row.job),
+                      INF_DB_INTO (row.submitter), INF_DB_INTO (row.submitter_name),
+                      INF_DB_INTO (row.program), INF_DB_INTO (cause), INF_DB_INTO (row.slots),
+                      INF_DB_INTO (row.since_unix_us), INF_DB_INTO (row.ended_unix_us),
+                      INF_DB_INTO (row.price_ucredits), INF_DB_INTO (row.earned_ucredits),
+                      INF_DB_INTO (row.closed_ucredits), INF_DB_INTO (row.job_name)))
     {
       for (guint i = 0; i < G_N_ELEMENTS (texts); i++)
         if (!*texts[i] || !g_utf8_validate (*texts[i], -1, NULL))
           inf_set_string (texts[i], g_strdup (""));
+      row.end_cause = inf_cause_from_host_text (cause);
+      g_clear_pointer (&cause, g_free);
       g_ptr_array_add (leases, g_memdup2 (&row, sizeof row));
     }
   return query->has_failed ? NULL : g_steal_pointer (&leases);

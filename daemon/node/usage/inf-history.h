@@ -1,6 +1,7 @@
 #pragma once
 
 #include "daemon/node/usage/inf-sample.h"
+#include "libinfinity/views/inf-cause.h"
 
 #include <glib.h>
 
@@ -21,7 +22,7 @@ typedef struct _InfHistory InfHistory;
  * @job: the submitter's job id
  * @submitter: the submitter's peer id
  * @submitter_name: the submitter's name at the time of the lease
- * @end_reason: why this host ended the lease, or ""
+ * @end_cause: (nullable): why this host ended the lease
  * @since_unix_us: when the lease was signed
  * @ended_unix_us: when the lease's last process exited
  * @price_ucredits: the lease's rate per second, in micro-credits
@@ -38,7 +39,7 @@ typedef struct
   char *submitter_name;
   char *job_name; /* may be empty or NULL */
   char *program;
-  char *end_reason;
+  InfCause *end_cause;
   guint slots;
   gint64 since_unix_us;
   gint64 ended_unix_us;

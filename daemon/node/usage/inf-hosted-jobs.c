@@ -50,11 +50,12 @@ save (InfHostedJob *job)
   g_autoptr (GError) error = NULL;
 
   inf_hosted_job_refresh (job);
+  InfCause went_down = { INF_CAUSE_HOST_WENT_DOWN };
   InfPastLease past = *job->summary;
   past.is_running = job->size.slots > 0;
   if (past.is_running)
     {
-      past.end_reason = (char *)INF_HOST_LEASE_WENT_DOWN;
+      past.end_cause = &went_down;
       past.ended_unix_us = g_get_real_time ();
     }
   if (*past.program && !inf_history_put_lease (job->jobs->history, &past, &error))
@@ -166,7 +167,6 @@ add_job (InfHostedJobs *self, const char *id, InfHostLease *lease)
         .submitter_name = g_strdup (inf_host_lease_get_submitter_name (lease)),
         .job_name = g_strdup (inf_host_lease_get_job_name (lease)),
         .program = g_strdup (""),
-        .end_reason = g_strdup (""),
         .slots = terms->slots,
         .since_unix_us = inf_host_lease_get_since_unix_us (lease),
         .price_ucredits = terms->price_ucredits,
@@ -204,7 +204,7 @@ note_lease (InfHostedJobs *self, InfHostLease *lease)
   if (!job->is_array || inf_host_lease_get_ended_unix_us (lease) >= job->summary->ended_unix_us)
     {
       job->summary->ended_unix_us = inf_host_lease_get_ended_unix_us (lease);
-      inf_set_string (&job->summary->end_reason, g_strdup (inf_host_lease_get_end_reason (lease)));
+      inf_cause_set (&job->summary->end_cause, inf_host_lease_get_end_cause (lease));
     }
   return job;
 }
@@ -228,7 +228,7 @@ on_lease_changed (InfHostedJobs *self, InfHostLease *lease)
       job->summary->closed_ucredits += inf_host_lease_get_earned_ucredits (lease);
       g_ptr_array_remove (job->leases, lease);
     }
-  update (job, !job->is_array || *inf_host_lease_get_end_reason (lease));
+  update (job, !job->is_array || inf_host_lease_get_end_cause (lease));
 }
 
 static void

@@ -265,10 +265,13 @@ inf_lease_tasks_get_resumable (InfLeaseTasks *self, gboolean is_over_limit)
 
 /* Passes the limit that the running task has exceeded to the next runner. */
 void
-inf_lease_tasks_set_reason (InfLeaseTasks *self, const char *reason, guint64 exceeded_memory_bytes)
+inf_lease_tasks_set_cause (InfLeaseTasks *self, const InfCause *cause)
 {
-  self->state->exceeded_memory_mib = (guint32)(exceeded_memory_bytes >> 20);
-  g_strlcpy (self->state->reason, reason, sizeof self->state->reason);
+  g_autofree char *text = inf_cause_to_text (cause);
+  bool is_memory = cause->code == INF_CAUSE_OVER_MEMORY_LIMIT;
+
+  self->state->exceeded_memory_mib = is_memory ? (guint32)(cause->memory_bytes >> 20) : 0;
+  g_strlcpy (self->state->reason, text, sizeof self->state->reason);
 }
 
 /* Makes this and any later runner end the batch after its current task. */

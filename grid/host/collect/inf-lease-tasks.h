@@ -2,6 +2,7 @@
 
 #include "grid/host/collect/inf-lease-checkpoints.h"
 #include "grid/host/run/inf-lease-spool.h"
+#include "libinfinity/views/inf-cause.h"
 
 /* The host's side of a batch's task runner: it holds the #InfBatchState, and takes the savepoints
  * that the runner requests. */
@@ -15,8 +16,7 @@ void inf_lease_tasks_read_setup_async (InfLeaseTasks *tasks, int fd, GCancellabl
                                        GAsyncReadyCallback callback, gpointer user_data);
 int inf_lease_tasks_rewind (InfLeaseTasks *tasks);
 InfFileList *inf_lease_tasks_get_resumable (InfLeaseTasks *tasks, gboolean is_over_limit);
-void inf_lease_tasks_set_reason (InfLeaseTasks *tasks, const char *reason,
-                                 guint64 exceeded_memory_bytes);
+void inf_lease_tasks_set_cause (InfLeaseTasks *tasks, const InfCause *cause);
 void inf_lease_tasks_end_slice (InfLeaseTasks *tasks);
 void inf_lease_tasks_convert_clock (InfLeaseTasks *tasks, gint64 frozen_us);
 void inf_lease_tasks_end (InfLeaseTasks *tasks);

@@ -16,7 +16,7 @@ static const InfField lease_fields[] = {
   { "lease-id", INF_FIXED_BYTES (InfDeletedLease, lease_id) },
   { "submitter", INF_FIXED_BYTES (InfDeletedLease, submitter) },
   { "stopped", INF_RECORD (InfDeletedLease, stopped, inf_lease_stopped_type) },
-  { "reason", INF_STRING (InfDeletedLease, reason), .max = 1024, .flags = INF_FIELD_SANITIZED },
+  { "reason", INF_HOST_CAUSE_TEXT (InfDeletedLease, cause) },
 };
 static const InfRecordType lease_type
     = { "deleted lease", INF_FIELDS (InfDeletedLease, lease_fields) };
@@ -69,4 +69,17 @@ inf_deleted_leases_lookup (InfDeletedLeases *self, const guint8 *lease_id,
         return lease;
     }
   return NULL;
+}
+
+/* Returns: (transfer full): why @lease has ended and was deleted, for an error reply */
+char *
+inf_deleted_lease_explain (const InfDeletedLease *lease)
+{
+  g_autofree char *end = inf_cause_explain (lease->stopped.cause, INF_CAUSE_STYLE_MESSAGE);
+  g_autofree char *deletion = inf_cause_explain (lease->cause, INF_CAUSE_STYLE_MESSAGE);
+
+  /* The text of an earlier release says both. */
+  if (!end || inf_cause_is (lease->cause, INF_CAUSE_SYSTEM_MESSAGE))
+    return g_steal_pointer (&deletion);
+  return g_strjoin ("; ", end, deletion, NULL);
 }

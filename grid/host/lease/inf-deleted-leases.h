@@ -5,7 +5,7 @@
 /**
  * InfDeletedLease:
  * @stopped: the reply to `lease.stop`, with the bill
- * @reason: when and why the files were deleted
+ * @cause: when and why the files were deleted
  *
  * A lease that this host deleted before its submitter had closed it.
  */
@@ -14,7 +14,7 @@ typedef struct
   guint8 lease_id[INF_LEASE_ID_SIZE_BYTES];
   InfPeerId submitter;
   InfLeaseStopped stopped;
-  char *reason;
+  InfCause *cause;
 } InfDeletedLease;
 
 /* The most recently deleted leases, which are saved in one file. This is a record. */
@@ -25,3 +25,4 @@ void inf_deleted_leases_add (InfDeletedLeases *self, const char *state_dir,
                              const InfDeletedLease *lease);
 const InfDeletedLease *inf_deleted_leases_lookup (InfDeletedLeases *self, const guint8 *lease_id,
                                                   const InfPeerId *submitter);
+char *inf_deleted_lease_explain (const InfDeletedLease *lease);

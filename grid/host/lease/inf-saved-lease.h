@@ -9,8 +9,8 @@
  * @prepare_bytes: the `lease.prepare` request
  * @ended_unix_us: 0 while the lease is running
  * @served_ms: the billed time
- * @end_reason: (nullable): why this host ended the lease
- * @fault: the other host whose failure is the cause of @end_reason, if any
+ * @end_cause: (nullable): why this host ended the lease
+ * @fault: the other host whose failure led to @end_cause, if any
  * @is_end_confirmed: see #InfLeaseOutputs
  * @discarded: the files that were lost with the sandbox's temporary directory
  * @lease: @lease_bytes, decoded
@@ -32,7 +32,7 @@ typedef struct
   gint64 since_unix_us;
   gint64 ended_unix_us;
   guint64 served_ms;
-  char *end_reason;
+  InfCause *end_cause;
   InfHostFault fault;
   gboolean is_over_disk_limit;
   gboolean is_end_confirmed;

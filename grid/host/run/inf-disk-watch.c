@@ -308,7 +308,7 @@ discard_reserve_users (InfDiskWatch *self, guint64 free_bytes, guint64 reserve_b
       else if (free_bytes < reserve_bytes / 2
                && size_bytes > watched->harmless_bytes + reserve_bytes / 2)
         {
-          inf_host_lease_end_async (watched->lease, "its disk is full", NULL, NULL);
+          inf_host_lease_end_async (watched->lease, &(InfCause){ INF_CAUSE_DISK_FULL }, NULL, NULL);
           inf_host_lease_discard (watched->lease);
         }
     }
@@ -342,7 +342,7 @@ enforce_reserve (InfDiskWatch *self, const struct statvfs *info, gint64 now_us)
       InfHostLease *lease = ((Watched *)self->watched->pdata[i])->lease;
 
       if (inf_host_lease_holds_slots (lease) && !inf_host_lease_is_stopping (lease))
-        inf_host_lease_end_async (lease, "its disk is full", NULL, NULL);
+        inf_host_lease_end_async (lease, &(InfCause){ INF_CAUSE_DISK_FULL }, NULL, NULL);
     }
 }
 

@@ -212,7 +212,7 @@ inf_lease_heartbeat_free (InfLeaseHeartbeat *self)
 {
   stop_watching (self);
   g_array_unref (self->others);
-  g_free (self->own.fault.reason);
+  inf_record_unref (self->own.fault.cause);
   g_free (self);
 }
 
@@ -406,9 +406,7 @@ inf_lease_heartbeat_stop (InfLeaseHeartbeat *self, const InfHostFault *fault,
   if (is_first (self))
     self->own.has_succeeded = has_succeeded;
   if (fault)
-    self->own.fault
-        = (InfHostFault){ fault->host_index,    fault->is_lost,      g_strdup (fault->reason),
-                          fault->is_over_limit, fault->is_reclaimed, fault->exceeded_memory_bytes };
+    self->own.fault = inf_host_fault_copy (fault);
   stop_watching (self);
   if (was_running && !is_first (self))
     call_first_host (self, NULL);
@@ -449,12 +447,9 @@ inf_lease_heartbeat_serve (InfLeaseHeartbeat *self, InfRpcCall *call)
   if (request->has_ended)
     {
       /* A host can speak only for itself. */
-      const InfHostFault fault = { index,
-                                   request->fault.host_index != index || request->fault.is_lost,
-                                   request->fault.reason,
-                                   request->fault.is_over_limit,
-                                   request->fault.is_reclaimed,
-                                   request->fault.exceeded_memory_bytes };
+      const InfHostFault fault
+          = { index, request->fault.host_index != index || request->fault.is_lost,
+              request->fault.cause, request->fault.is_over_limit, request->fault.is_reclaimed };
 
       get_other (self, index)->deadline_us = 0;
       get_other (self, index)->has_finished = self->own.has_ended && !request->fault.host_index;

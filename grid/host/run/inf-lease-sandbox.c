@@ -80,7 +80,7 @@ inf_lease_sandbox_class_init (InfLeaseSandboxClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_lease_sandbox_finalize;
   g_signal_new ("ended", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
-                G_TYPE_NONE, 2, G_TYPE_STRING, G_TYPE_POINTER);
+                G_TYPE_NONE, 2, G_TYPE_POINTER, G_TYPE_POINTER);
 }
 
 static void
@@ -325,29 +325,26 @@ get_resumable (InfLeaseSandbox *self)
 }
 
 static void
-emit_ended (InfLeaseSandbox *self, const char *reason)
+emit_ended (InfLeaseSandbox *self, const InfCause *cause)
 {
-  const InfHostFault fault
-      = { .is_over_limit = inf_sandbox_is_over_limit (self->sandbox),
-          .exceeded_memory_bytes = inf_sandbox_get_exceeded_memory_bytes (self->sandbox) };
+  const InfHostFault fault = { .is_over_limit = inf_sandbox_is_over_limit (self->sandbox) };
 
-  g_signal_emit_by_name (self, "ended", reason, &fault);
+  g_signal_emit_by_name (self, "ended", cause, &fault);
 }
 
 static void
-on_sandbox_ended (InfSandbox *sandbox, const char *reason, InfLeaseSandbox *self)
+on_sandbox_ended (InfSandbox *sandbox, const InfCause *cause, InfLeaseSandbox *self)
 {
-  if (reason && get_resumable (self))
-    inf_lease_tasks_set_reason (self->tasks, reason,
-                                inf_sandbox_get_exceeded_memory_bytes (sandbox));
-  else if (reason)
-    emit_ended (self, reason);
+  if (cause && get_resumable (self))
+    inf_lease_tasks_set_cause (self->tasks, cause);
+  else if (cause)
+    emit_ended (self, cause);
 }
 
 static void
-on_socket_broken (InfDirectSockets *direct, const char *reason, gpointer user_data)
+on_socket_broken (InfDirectSockets *direct, const InfCause *cause, gpointer user_data)
 {
-  g_signal_emit_by_name (user_data, "ended", reason, NULL);
+  g_signal_emit_by_name (user_data, "ended", cause, NULL);
 }
 
 /**
@@ -586,7 +583,7 @@ on_link_down (InfLinks *links, const InfPeerId *peer_id, InfLeaseSandbox *self)
 
   if (self->holds && self->spool && needs_submitter (self)
       && inf_peer_id_equal (peer_id, &submitter->peer_id))
-    g_signal_emit_by_name (self, "ended", "the connection to the submitter was lost", NULL);
+    g_signal_emit_by_name (self, "ended", &(InfCause){ INF_CAUSE_SUBMITTER_LOST }, NULL);
 }
 
 /* Holds the links open during outages, because MPI cannot recover from a lost connection. */

@@ -15,8 +15,8 @@ G_DECLARE_FINAL_TYPE (InfLeaseSandbox, inf_lease_sandbox, INF, LEASE_SANDBOX, GO
  * spool.
  *
  * Signals:
- * `ended` (char *reason, nullable InfHostFault *fault): the lease must end, because the sandbox has
- * failed or a submitter that must renew its voucher is gone
+ * `ended` (InfCause *cause, nullable InfHostFault *fault): the lease must end, because the sandbox
+ * has failed or a submitter that must renew its voucher is gone
  */
 
 InfLeaseSandbox *inf_lease_sandbox_new (InfJobContext *context, InfLease *lease,

@@ -4,6 +4,7 @@
 #include "common/inf-fd.h"
 #include "grid/lease/inf-lease-control.h"
 #include "grid/lease/inf-spool-tail.h"
+#include "libinfinity/views/inf-cause.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -111,7 +112,7 @@ inf_lease_spool_class_init (InfLeaseSpoolClass *klass)
   g_signal_new ("grew", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 0);
   g_signal_new ("written", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 0);
   g_signal_new ("failed", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 1,
-                G_TYPE_STRING);
+                G_TYPE_POINTER);
 }
 
 static void
@@ -219,12 +220,10 @@ on_written (GObject *source, GAsyncResult *result, gpointer user_data)
     }
   else
     {
-      g_autofree char *reason
-          = code == ENOSPC
-                ? g_strdup ("its disk is full")
-                : g_strconcat ("cannot save the job's output: ", g_strerror (code), NULL);
+      const InfCause full = { INF_CAUSE_DISK_FULL };
+      const InfCause other = { INF_CAUSE_OUTPUT_NOT_SAVED, .detail = g_strerror (code) };
 
-      g_signal_emit_by_name (self, "failed", reason);
+      g_signal_emit_by_name (self, "failed", code == ENOSPC ? &full : &other);
     }
   update (self);
 }

@@ -14,7 +14,7 @@ G_DECLARE_FINAL_TYPE (InfLeaseSpool, inf_lease_spool, INF, LEASE_SPOOL, GObject)
  * Signals:
  * `grew`: there is more to read
  * `written`: the file has grown
- * `failed` (char *reason): output cannot be saved, so the lease must end
+ * `failed` (InfCause *cause): output cannot be saved, so the lease must end
  */
 
 InfLeaseSpool *inf_lease_spool_new (void);

@@ -16,7 +16,7 @@
  *                             L names a failed task's last file, by its relative path
  *   end STATUS MICROSECONDS   the task has exited; STATUS is as in a shell
  *   timeout STATUS MICROSECONDS   likewise, after it was stopped at its time limit
- *   killed SIZE               it exceeded a limit other than memory; followed by the reason
+ *   killed SIZE               it exceeded a limit other than memory; followed by the cause, as text
  *   oom MIB                   it exceeded the memory limit of MIB
  *   undone MICROSECONDS       it was interrupted, so the job folder is useless
  *   save                      the host is asked for a savepoint of the tasks that have ended

@@ -80,7 +80,7 @@ inf_direct_sockets_class_init (InfDirectSocketsClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_direct_sockets_finalize;
   g_signal_new ("broken", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
-                G_TYPE_NONE, 1, G_TYPE_STRING);
+                G_TYPE_NONE, 1, G_TYPE_POINTER);
 }
 
 static void
@@ -134,9 +134,9 @@ on_update (gpointer data)
   self->traffic_bytes = totals->traffic_bytes;
   inf_sandbox_report_sockets (self->sandbox, totals->buffer_bytes, closed);
   if (totals->unaddressed_us >= self->grace_us / 2)
-    g_signal_emit_by_name (self, "broken", "the host's network address changed");
+    g_signal_emit_by_name (self, "broken", &(InfCause){ INF_CAUSE_ADDRESS_CHANGED });
   else if (totals->stalled_us >= self->grace_us + MAX_TCP_BACKOFF_US)
-    g_signal_emit_by_name (self, "broken", "a direct connection to another host stopped working");
+    g_signal_emit_by_name (self, "broken", &(InfCause){ INF_CAUSE_DIRECT_SOCKET_BROKEN });
   return G_SOURCE_CONTINUE;
 }
 

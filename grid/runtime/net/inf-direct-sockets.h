@@ -13,7 +13,7 @@ G_DECLARE_FINAL_TYPE (InfDirectSockets, inf_direct_sockets, INF, DIRECT_SOCKETS,
  * Gives the ranks in one sandbox real TCP connections to the job's other hosts.
  *
  * Signals:
- * `broken` (char *reason): a connection cannot recover, so the job must end
+ * `broken` (InfCause *cause): a connection cannot recover, so the job must end
  */
 
 InfDirectSockets *inf_direct_sockets_new (InfLinks *links, InfSandbox *sandbox,

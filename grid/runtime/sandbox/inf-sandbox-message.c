@@ -67,11 +67,8 @@ const InfRecordType inf_sandbox_reply_type
     = { "sandbox reply", INF_FIELDS (InfSandboxReply, reply_fields) };
 
 static const InfField failure_fields[] = {
-  { "reason", INF_STRING (InfSandboxFailure, reason), .max = MAX_REASON_BYTES,
-    .flags = INF_FIELD_SANITIZED },
+  { "cause", INF_HOST_CAUSE (InfSandboxFailure, cause) },
   { "over-limit", INF_BOOLEAN (InfSandboxFailure, is_over_limit) },
-  { "exceeded-memory-bytes", INF_UINT64 (InfSandboxFailure, exceeded_memory_bytes),
-    .flags = INF_FIELD_OPTIONAL },
 };
 const InfRecordType inf_sandbox_failure_type
     = { "sandbox failure", INF_FIELDS (InfSandboxFailure, failure_fields) };

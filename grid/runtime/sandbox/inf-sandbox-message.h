@@ -4,6 +4,7 @@
 #include "common/record/inf-socket-message.h"
 #include "grid/runtime/sandbox/inf-sandbox-config.h"
 #include "grid/runtime/sandbox/inf-tcp-syn.h"
+#include "libinfinity/views/inf-cause.h"
 
 /* The messages between infinityd and infinity-sandbox. The daemon first sends an #InfSandboxConfig.
  * Requests have ids, because replies can arrive in any order. */
@@ -65,9 +66,8 @@ typedef struct
 
 typedef struct
 {
-  const char *reason; /* why the sandbox is ending */
+  InfCause *cause; /* why the sandbox is ending */
   gboolean is_over_limit;
-  guint64 exceeded_memory_bytes; /* that limit, if it is the one for memory; otherwise 0 */
 } InfSandboxFailure;
 
 typedef struct

@@ -54,9 +54,8 @@ struct _InfSandbox
   GTask *start;
   GPtrArray *terminating; /* GTasks waiting for the job to exit after SIGTERM */
   GTask *stop;
-  char *reason; /* why the sandbox ended by itself */
+  InfCause *cause; /* why the sandbox ended by itself */
   gboolean is_over_limit;
-  guint64 exceeded_memory_bytes;
   InfSandboxDiscarded *discarded; /* nullable */
   InfResourceUse use;
   InfDeviceWatch *device_watch; /* NULL unless the sandbox is running with a device */
@@ -115,7 +114,7 @@ inf_sandbox_finalize (GObject *object)
   g_clear_pointer (&self->context, g_main_context_unref);
   inf_record_unref (self->config);
   g_clear_pointer (&self->device_watch, inf_device_watch_free);
-  g_free (self->reason);
+  inf_record_unref (self->cause);
   g_bytes_unref (self->lookups);
   inf_record_unref (self->discarded);
   G_OBJECT_CLASS (inf_sandbox_parent_class)->finalize (object);
@@ -129,7 +128,7 @@ inf_sandbox_class_init (InfSandboxClass *klass)
   object_class->dispose = inf_sandbox_dispose;
   object_class->finalize = inf_sandbox_finalize;
   g_signal_new ("ended", INF_TYPE_SANDBOX, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 1,
-                G_TYPE_STRING);
+                G_TYPE_POINTER);
   g_signal_new ("dial", INF_TYPE_SANDBOX, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 1,
                 G_TYPE_POINTER);
 }
@@ -179,13 +178,6 @@ inf_sandbox_has_opened_device (InfSandbox *self)
 {
   return self->device_watch ? inf_device_watch_was_opened (self->device_watch)
                             : self->has_opened_device;
-}
-
-/* Returns the memory limit if the sandbox ended because the job exceeded it, and otherwise 0. */
-guint64
-inf_sandbox_get_exceeded_memory_bytes (InfSandbox *self)
-{
-  return self->exceeded_memory_bytes;
 }
 
 /* Returns: (transfer none): the overlay of the job directory while one is mounted, otherwise -1 */
@@ -277,10 +269,10 @@ inf_sandbox_set_proxy_func (InfSandbox *self, InfSandboxProxyFunc func, gpointer
 }
 
 static void
-set_reason (InfSandbox *self, const char *reason)
+set_cause (InfSandbox *self, const InfCause *cause)
 {
-  if (!self->reason)
-    self->reason = g_str_to_ascii (reason, "C");
+  if (!self->cause)
+    self->cause = inf_cause_copy (cause);
 }
 
 static GError *
@@ -288,8 +280,9 @@ new_ended_error (InfSandbox *self)
 {
   if (self->state == STATE_STOPPING || self->stop)
     return g_error_new (INF_ERROR, INF_ERROR_CANCELLED, "the sandbox was stopped");
+  g_autofree char *text = inf_cause_explain (self->cause, INF_CAUSE_STYLE_MESSAGE);
   return g_error_new (INF_ERROR, INF_ERROR_FAILED, "the sandbox ended: %s",
-                      self->reason ? self->reason : "the helper process exited unexpectedly");
+                      text ?: inf_cause_code_get_text (INF_CAUSE_HELPER_EXITED));
 }
 
 static gboolean on_writable (int fd, GIOCondition condition, gpointer user_data);
@@ -376,9 +369,7 @@ handle_message (InfSandbox *self, InfSocketMessage *message)
       const InfSandboxFailure *failure = message->record;
 
       self->is_over_limit |= failure->is_over_limit;
-      self->exceeded_memory_bytes
-          = MAX (self->exceeded_memory_bytes, failure->exceeded_memory_bytes);
-      set_reason (self, failure->reason);
+      set_cause (self, failure->cause);
     }
   else if (message->type == &inf_sandbox_discarded_type)
     {
@@ -411,7 +402,7 @@ on_readable (int fd, GIOCondition condition, gpointer user_data)
       if (message && handle_message (self, message))
         continue;
       if ((message || error->domain == INF_ERROR) && self->state != STATE_STOPPING)
-        set_reason (self, "the helper process violated the protocol");
+        set_cause (self, &(InfCause){ INF_CAUSE_HELPER_PROTOCOL_VIOLATED });
       /* After a closed socket or a protocol error, terminate the infinity-sandbox process. The
        * sandbox counts as ended once that process has exited. */
       clear_source (&self->writing);
@@ -448,12 +439,11 @@ finish_ended (InfSandbox *self)
     g_task_return_error (start, g_error_copy (error));
   inf_sandbox_requests_fail_all (self->requests, error);
   complete_terminating (self);
-  /* Report the reason for ending even after a requested stop, because the job may have exceeded
+  if (!wanted)
+    set_cause (self, &(InfCause){ INF_CAUSE_HELPER_EXITED });
+  /* Report the cause of the end even after a requested stop, because the job may have exceeded
    * a limit first. */
-  g_signal_emit_by_name (self, "ended",
-                         self->reason ? self->reason
-                         : wanted     ? NULL
-                                      : "the helper process exited unexpectedly");
+  g_signal_emit_by_name (self, "ended", self->cause);
   if (stop)
     g_task_return_boolean (stop, TRUE);
 }
@@ -486,7 +476,7 @@ on_start_timeout (gpointer user_data)
 {
   InfSandbox *self = user_data;
 
-  set_reason (self, "timed out waiting for the helper process to start");
+  set_cause (self, &(InfCause){ INF_CAUSE_HELPER_TIMEOUT });
   clear_source (&self->timer);
   g_subprocess_send_signal (self->supervisor, SIGTERM);
   return G_SOURCE_REMOVE;

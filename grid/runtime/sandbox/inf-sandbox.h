@@ -3,6 +3,7 @@
 #include "common/inf-resource-use.h"
 #include "grid/runtime/sandbox/inf-sandbox-config.h"
 #include "grid/runtime/sandbox/inf-tcp-syn.h"
+#include "libinfinity/views/inf-cause.h"
 
 #include <gio/gio.h>
 
@@ -16,7 +17,7 @@ G_DECLARE_FINAL_TYPE (InfSandbox, inf_sandbox, INF, SANDBOX, GObject)
  * Use the handle only from the main context that started it.
  *
  * Signals:
- * `ended` (char *reason): all processes in the sandbox have ended. @reason is NULL after
+ * `ended` (InfCause *cause): all processes in the sandbox have ended. @cause is NULL after
  * inf_sandbox_stop_async(), and otherwise one line, such as "over its memory limit: 612 of 512
  * MiB".
  * `dial` (InfSocketMessage *message): an #InfSandboxDial has arrived, with one descriptor.
@@ -47,7 +48,6 @@ InfSandbox *inf_sandbox_new (InfSandboxConfig *config);
 gboolean inf_sandbox_is_running (InfSandbox *sandbox);
 gboolean inf_sandbox_is_over_limit (InfSandbox *sandbox);
 gboolean inf_sandbox_has_opened_device (InfSandbox *sandbox);
-guint64 inf_sandbox_get_exceeded_memory_bytes (InfSandbox *self);
 int inf_sandbox_get_overlay_fd (InfSandbox *self);
 gint64 inf_sandbox_get_pid (InfSandbox *sandbox);
 const char *const *inf_sandbox_get_discarded (InfSandbox *sandbox);

@@ -14,12 +14,12 @@ grid_sandbox_lib = static_library('inf-grid-sandbox',
   'inf-tcp-syn.c',
   include_directories: root_inc,
   c_pch: '../../..' / gio_pch,
-  dependencies: [common_dep, grid_image_dep])
+  dependencies: [common_dep, views_dep, grid_image_dep])
 
 grid_sandbox_dep = declare_dependency(
   link_with: grid_sandbox_lib,
   include_directories: root_inc,
-  dependencies: [common_dep, grid_image_dep])
+  dependencies: [common_dep, views_dep, grid_image_dep])
 
 # Code that changes user or mounts file systems is not linked into the daemon.
 grid_sandbox_helper_lib = static_library('inf-grid-sandbox-helper',

@@ -299,7 +299,7 @@ static void
 fail_task (InfArray *self, const InfBatch *batch, const InfTaskRow *row, InfTaskStop stop)
 {
   g_autoptr (GArray) rows = g_array_new (FALSE, FALSE, sizeof *row);
-  g_autofree char *limit_mib = NULL;
+  g_autofree char *line = NULL;
   InfTaskRow failed = { .position = row->position,
                         .host = batch->host,
                         .exit_status = -1,
@@ -307,12 +307,10 @@ fail_task (InfArray *self, const InfBatch *batch, const InfTaskRow *row, InfTask
                         .stop = stop };
 
   if (stop == INF_TASK_STOP_RESOURCE_LIMIT && batch->run->cause)
-    failed.line = batch->run->cause->detail;
+    line = inf_cause_to_text (batch->run->cause->because);
   if (stop == INF_TASK_STOP_MEMORY_LIMIT)
-    {
-      limit_mib = g_strdup_printf ("%" G_GUINT64_FORMAT, batch->run->cause->memory_bytes >> 20);
-      failed.line = limit_mib;
-    }
+    line = g_strdup_printf ("%" G_GUINT64_FORMAT, batch->run->cause->memory_bytes >> 20);
+  failed.line = line;
   g_array_append_val (rows, failed);
   inf_task_table_commit (self->table, rows, NULL, NULL);
 }

@@ -231,17 +231,15 @@ on_collected (GObject *source, GAsyncResult *result, gpointer user_data)
 static void
 report_host_stop (Collector *self)
 {
+  const InfHostFault *fault = inf_lease_client_get_fault (self->client);
   InfJobEvent event = {
     .type = INF_JOB_EVENT_HOST_LOST,
     .host = inf_lease_client_get_host_id (self->client),
-    .loss
-    = { INF_JOB_LOSS_STOPPED, inf_lease_client_get_end_reason (self->client),
-        .is_over_limit = inf_lease_client_get_fault (self->client)->is_over_limit,
-        .is_reclaimed = inf_lease_client_get_fault (self->client)->is_reclaimed,
-        .exceeded_memory_bytes = inf_lease_client_get_fault (self->client)->exceeded_memory_bytes },
+    .loss = { INF_JOB_LOSS_STOPPED, .cause = fault->cause, .is_over_limit = fault->is_over_limit,
+              .is_reclaimed = fault->is_reclaimed },
   };
 
-  if (event.loss.detail)
+  if (fault->cause)
     inf_run_driver_handle (self->driver, &event);
 }
 

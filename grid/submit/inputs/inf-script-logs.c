@@ -66,7 +66,8 @@ place_log (const InfJobSpec *spec, InfJobFindings *findings, char **pattern)
   if (!placed)
     {
       placed = choose_name_in_working_dir (path);
-      inf_notices_add (findings->notices, &(InfCause){ INF_CAUSE_LOG_MOVED, .program = path, .other = placed });
+      inf_notices_add (findings->notices,
+                       &(InfCause){ INF_CAUSE_LOG_MOVED, .program = path, .other = placed });
     }
   inf_set_string (pattern, placed);
 }

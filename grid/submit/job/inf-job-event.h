@@ -155,12 +155,12 @@ typedef enum
 typedef struct
 {
   InfJobLossKind kind;
-  const char *detail;     /* the host's reason, or how the loss was detected */
+  const char *detail;     /* an error message */
   gboolean is_unpaid;     /* no voucher has reached the host for the lease's whole grace period */
   gboolean is_over_limit; /* see #InfHostFault; a retry would only fail again */
   gboolean has_survivors; /* the program may still be running on the first host */
   gboolean is_reclaimed;  /* see #InfHostFault */
-  guint64 exceeded_memory_bytes; /* likewise */
+  InfCause *cause;        /* (nullable): the host's own */
 } InfJobLoss;
 
 typedef struct

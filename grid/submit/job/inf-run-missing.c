@@ -120,8 +120,8 @@ software_not_added (InfRun *run, const InfCause *obstacle, const char *unsent_pa
       /* Without a list, the cause reports exit status 0, which a batch has even if tasks failed. */
       inf_run_set_cause (
           run, INF_ERROR_JOB_FAILED,
-          &(InfCause){ INF_CAUSE_MISSING_SOFTWARE, .because = (InfCause *)obstacle, .remedy = remedy,
-                       .program = unsent_path,
+          &(InfCause){ INF_CAUSE_MISSING_SOFTWARE, .because = (InfCause *)obstacle,
+                       .remedy = remedy, .program = unsent_path,
                        .missing = inf_run_has_task_status (run) ? NULL : run->missing });
     }
 }
@@ -144,7 +144,8 @@ inf_run_transition_in_finding_software (InfRunTransition *transition, const InfJ
       break;
     case INF_JOB_EVENT_TICK:
       software_not_added (run,
-                          &(InfCause){ run->has_outdated_packages ? INF_CAUSE_UPGRADE_TIMEOUT : INF_CAUSE_SEARCH_TIMEOUT },
+                          &(InfCause){ run->has_outdated_packages ? INF_CAUSE_UPGRADE_TIMEOUT
+                                                                  : INF_CAUSE_SEARCH_TIMEOUT },
                           NULL, TRUE);
       break;
     case INF_JOB_EVENT_TRANSFER_PROGRESS:

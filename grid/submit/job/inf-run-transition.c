@@ -64,11 +64,12 @@ inf_run_describe_time_limit (const InfRun *run)
 InfCause
 inf_run_describe_loss (const InfRun *run, const InfJobHost *host, const InfJobLoss *loss)
 {
-  if (loss->is_over_limit && loss->exceeded_memory_bytes > 0)
+  if (loss->is_over_limit && inf_cause_is (loss->cause, INF_CAUSE_OVER_MEMORY_LIMIT))
     return (InfCause){ INF_CAUSE_OUT_OF_MEMORY, .host = host->name,
-                       .memory_bytes = loss->exceeded_memory_bytes, .other = run->job->name };
+                       .memory_bytes = loss->cause->memory_bytes, .other = run->job->name };
   return (InfCause){ get_loss_code (loss->kind), .host = host->name,
-                     .phase = inf_job_state_to_text (run->state), .detail = loss->detail };
+                     .phase = inf_job_state_to_text (run->state), .detail = loss->detail,
+                     .because = loss->cause };
 }
 
 static void

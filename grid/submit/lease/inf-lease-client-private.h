@@ -32,9 +32,8 @@ struct _InfLeaseClient
   InfPublicKey host_key;
   char *host_name;
   InfLeaseRequest *request;
-  InfLease *lease;  /* the signed lease; NULL until granted */
-  GBytes *bill;     /* the host's signed bill; NULL until stopped */
-  char *end_reason; /* why the host ended the lease, or NULL */
+  InfLease *lease; /* the signed lease; NULL until granted */
+  GBytes *bill;    /* the host's signed bill; NULL until stopped */
   InfHostFault fault;
   gboolean is_contended;
   gboolean has_caught_up;

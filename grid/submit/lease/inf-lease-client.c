@@ -22,7 +22,7 @@ inf_lease_client_finalize (GObject *object)
   g_clear_pointer (&self->bill, g_bytes_unref);
   g_clear_pointer (&self->statement, g_bytes_unref);
   g_clear_pointer (&self->host_name, g_free);
-  g_clear_pointer (&self->end_reason, g_free);
+  g_clear_pointer (&self->fault.cause, inf_record_unref);
   inf_record_unref (self->request);
   g_clear_pointer (&self->context, inf_job_context_unref);
   G_OBJECT_CLASS (inf_lease_client_parent_class)->finalize (object);
@@ -503,12 +503,11 @@ on_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
       g_bytes_unref (self->bill);
       self->bill = g_steal_pointer (&stopped->bill);
     }
-  if (stopped->reason)
+  if (stopped->cause)
     {
-      inf_set_string (&self->end_reason, g_steal_pointer (&stopped->reason));
+      inf_cause_set (&self->fault.cause, stopped->cause);
       self->fault.is_over_limit = stopped->is_over_limit;
       self->fault.is_reclaimed = stopped->is_reclaimed;
-      self->fault.exceeded_memory_bytes = stopped->exceeded_memory_bytes;
     }
   g_task_return_boolean (task, TRUE);
 }
@@ -539,18 +538,6 @@ gboolean
 inf_lease_client_is_stopped (InfLeaseClient *client)
 {
   return client->is_stopped;
-}
-
-/**
- * inf_lease_client_get_end_reason:
- *
- * Returns: (transfer none) (nullable): the reason from the host's stop reply if the host ended the
- *   lease itself, otherwise %NULL
- */
-const char *
-inf_lease_client_get_end_reason (InfLeaseClient *client)
-{
-  return client->end_reason;
 }
 
 /* Returns why the host ended the job, according to its stop reply. */

@@ -82,7 +82,6 @@ gboolean inf_lease_client_is_unpaid (InfLeaseClient *client);
 gint64 inf_lease_client_get_seen_unix_us (InfLeaseClient *client);
 gint64 inf_lease_client_get_outage_us (InfLeaseClient *client);
 gboolean inf_lease_client_is_stopped (InfLeaseClient *client);
-const char *inf_lease_client_get_end_reason (InfLeaseClient *client);
 const InfHostFault *inf_lease_client_get_fault (InfLeaseClient *client);
 GBytes *inf_lease_client_get_savepoint (GAsyncResult *result);
 gboolean inf_lease_client_has_caught_up (InfLeaseClient *client);

@@ -181,10 +181,10 @@ blame_host (InfJobLauncher *self, InfLeaseFollower *follower)
     .type = INF_JOB_EVENT_HOST_LOST,
     .host = inf_lease_client_get_host_id (follower->client),
     .loss = { INF_JOB_LOSS_UNREACHABLE, .is_over_limit = follower->fault.is_over_limit,
-              .is_reclaimed = follower->fault.is_reclaimed,
-              .exceeded_memory_bytes = follower->fault.exceeded_memory_bytes },
+              .is_reclaimed = follower->fault.is_reclaimed },
   };
   const InfHostFault *fault = &follower->fault;
+  InfCause unknown = { INF_CAUSE_NO_CAUSE_GIVEN };
   guint position = fault->host_index - INF_SANDBOX_FIRST_HOST_INDEX;
 
   if (follower->has_ended && follower == self->followers->pdata[0]
@@ -193,17 +193,17 @@ blame_host (InfJobLauncher *self, InfLeaseFollower *follower)
       event.loss.kind = fault->is_lost ? INF_JOB_LOSS_UNREACHABLE : INF_JOB_LOSS_STOPPED;
       event.host = inf_lease_client_get_host_id (
           INF_LEASE_FOLLOWER (self->followers->pdata[position])->client);
-      event.loss.detail = fault->is_lost ? NULL : (fault->reason ?: "no reason given");
+      event.loss.cause = fault->is_lost ? NULL : (fault->cause ?: &unknown);
     }
   else if (follower->is_forgotten)
     {
       event.loss.kind = INF_JOB_LOSS_FORGOTTEN;
-      event.loss.detail = follower->end_reason;
+      event.loss.cause = follower->end_cause;
     }
   else if (follower->has_ended)
     {
       event.loss.kind = INF_JOB_LOSS_STOPPED;
-      event.loss.detail = follower->end_reason ? follower->end_reason : "no reason given";
+      event.loss.cause = follower->end_cause ?: &unknown;
     }
   /* The first host's output continues during the grace period. */
   if (follower != self->followers->pdata[0])
@@ -244,7 +244,7 @@ on_follower_changed (InfJobLauncher *self)
     {
       InfLeaseFollower *other = self->followers->pdata[i];
 
-      if (!stopped && other->has_ended && other->end_reason)
+      if (!stopped && other->has_ended && other->end_cause)
         stopped = other;
       if (!lost && other->is_lost)
         lost = other;
@@ -257,8 +257,8 @@ on_follower_changed (InfJobLauncher *self)
   if (first->is_lost && can_wait)
     g_signal_emit_by_name (self, "event", &(InfJobEvent){ .type = INF_JOB_EVENT_HOST_OVERDUE });
   else if (first->has_ended
-           && ((self->exit_status != NO_EXIT_STATUS && !first->end_reason)
-               || self->is_paid_time_over || self->is_stopping))
+           && ((self->exit_status != NO_EXIT_STATUS && !first->end_cause) || self->is_paid_time_over
+               || self->is_stopping))
     end_followed_run (self);
   else if (first->has_ended || first->is_lost || (stopped && first->is_unreachable))
     blame_host (self, first);

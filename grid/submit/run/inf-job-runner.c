@@ -119,7 +119,8 @@ on_repaired (GObject *source, GAsyncResult *result, gpointer user_data)
     report_not_added (self, repair->cause, repair->unsent_path, repair->is_installed);
   else if (!repair || !retry (self, repair, &error))
     {
-      InfCauseCode code = self->driver->run->has_outdated_packages ? INF_CAUSE_UPGRADE_FAILED : INF_CAUSE_ADDING_FAILED;
+      InfCauseCode code = self->driver->run->has_outdated_packages ? INF_CAUSE_UPGRADE_FAILED
+                                                                   : INF_CAUSE_ADDING_FAILED;
 
       report_not_added (self, &(InfCause){ code, .detail = error->message }, NULL, TRUE);
     }
@@ -131,10 +132,11 @@ check_retry (InfJobRunner *self)
 {
   if (self->driver->run->has_outdated_packages)
     return self->driver->job->retries.n_upgrades >= MAX_UPGRADES_PER_LAUNCH
-               ? INF_CAUSE_PACKAGES_KEEP_CHANGING : INF_CAUSE_NONE;
+               ? INF_CAUSE_PACKAGES_KEEP_CHANGING
+               : INF_CAUSE_NONE;
   if (!inf_retry_policy_can_add_software (self->driver->run))
-    return self->driver->job->spec->is_workflow
-               ? INF_CAUSE_NO_WORKFLOW_RETRY : INF_CAUSE_NO_JOB_RETRY;
+    return self->driver->job->spec->is_workflow ? INF_CAUSE_NO_WORKFLOW_RETRY
+                                                : INF_CAUSE_NO_JOB_RETRY;
   if (!inf_job_streams_can_repeat_stdin (self->streams, self->driver->job))
     return INF_CAUSE_STDIN_CONSUMED;
   return INF_CAUSE_NONE;

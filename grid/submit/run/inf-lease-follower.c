@@ -30,8 +30,8 @@ inf_lease_follower_finalize (GObject *object)
   inf_lease_follower_stop (self);
   g_object_unref (self->cancellable);
   g_object_unref (self->client);
-  g_free (self->end_reason);
-  g_free (self->fault.reason);
+  inf_record_unref (self->end_cause);
+  inf_record_unref (self->fault.cause);
   inf_job_context_unref (self->context);
   G_OBJECT_CLASS (inf_lease_follower_parent_class)->finalize (object);
 }
@@ -88,10 +88,9 @@ take_reply (InfLeaseFollower *self, const InfLeaseFollowed *reply, gint64 asked_
   if (!reply->has_more)
     self->current_us = asked_us;
   self->has_ended = reply->is_stopped && !reply->has_more;
-  inf_set_string (&self->end_reason, g_strdup (reply->reason));
-  g_free (self->fault.reason);
-  self->fault = reply->fault;
-  self->fault.reason = g_strdup (reply->fault.reason);
+  inf_cause_set (&self->end_cause, reply->cause);
+  inf_record_unref (self->fault.cause);
+  self->fault = inf_host_fault_copy (&reply->fault);
 }
 
 static void
@@ -118,7 +117,8 @@ on_followed (GObject *source, GAsyncResult *result, gpointer user_data)
     {
       self->has_ended = TRUE;
       self->is_forgotten = TRUE;
-      inf_set_string (&self->end_reason, g_strdup (error->message));
+      inf_cause_set (&self->end_cause,
+                     &(InfCause){ INF_CAUSE_SYSTEM_MESSAGE, .detail = error->message });
     }
   else
     return; /* the timer retries */

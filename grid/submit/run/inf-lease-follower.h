@@ -10,8 +10,8 @@ G_DECLARE_FINAL_TYPE (InfLeaseFollower, inf_lease_follower, INF, LEASE_FOLLOWER,
  * InfLeaseFollower:
  * @has_ended: no process is left on the host, and all frames were read
  * @is_forgotten: the host does not know the lease; @has_ended is set too
- * @end_reason: (nullable): why the host ended the lease
- * @fault: untrusted; the other host whose failure is the cause of @end_reason, if any
+ * @end_cause: (nullable): why the host ended the lease
+ * @fault: untrusted; the other host whose failure led to @end_cause, if any
  * @current_us: a monotonic time such that all earlier frames were read
  * @is_unreachable: the host has been silent for some seconds, although other nodes respond
  * @is_lost: the host failed while this node was watching, so it cannot have a result; or it has
@@ -33,7 +33,7 @@ struct _InfLeaseFollower
   InfLeaseClient *client;
   gboolean has_ended;
   gboolean is_forgotten;
-  char *end_reason;
+  InfCause *end_cause;
   InfHostFault fault;
   gint64 current_us;
   gboolean is_unreachable;

@@ -156,8 +156,8 @@ search (const Query *query, char **items, const InfManifest *sent, GArray *list,
        * paths in ways that no scan sees, so the cause must not claim that something is absent. */
       g_clear_pointer (&repair->unsent_path, g_free);
       InfCause subject = inf_missing_to_cause (&missing);
- InfCauseCode code = path ? INF_CAUSE_SOFTWARE_INCOMPLETE : explain_not_located (query, sent);
- set_cause (repair, &(InfCause){ code, .first = &subject });
+      InfCauseCode code = path ? INF_CAUSE_SOFTWARE_INCOMPLETE : explain_not_located (query, sent);
+      set_cause (repair, &(InfCause){ code, .first = &subject });
     }
   return TRUE;
 }
@@ -172,7 +172,8 @@ report_not_added (InfSoftwareRepair *repair, const Found *found, InfCauseCode ob
   if (g_str_has_suffix (path, "/__init__.py"))
     *strrchr (path, '/') = '\0';
   inf_set_string (&repair->unsent_path, path);
-  set_cause (repair, &(InfCause){ INF_CAUSE_SOFTWARE_NOT_ADDED, .first = &subject, .then = &(InfCause){ obstacle } });
+  set_cause (repair, &(InfCause){ INF_CAUSE_SOFTWARE_NOT_ADDED, .first = &subject,
+                                  .then = &(InfCause){ obstacle } });
 }
 
 /* Returns: (nullable): the version of the package @name in @software */
@@ -292,7 +293,8 @@ replace_software (const Query *query, InfJobSnapshot *snapshot, InfSoftware *sof
       const InfCause *notice = software->notices->pdata[i];
       g_autofree char *text = inf_cause_explain (notice, INF_CAUSE_STYLE_MESSAGE);
 
-      if (!g_ptr_array_find_with_equal_func (snapshot->software->notices, notice, (GEqualFunc)inf_cause_equal, NULL))
+      if (!g_ptr_array_find_with_equal_func (snapshot->software->notices, notice,
+                                             (GEqualFunc)inf_cause_equal, NULL))
         inf_set_string (&repair->description, g_strjoin ("; ", repair->description, text, NULL));
     }
   g_strv_builder_addv (all, (const char **)snapshot->software_changes);
@@ -315,7 +317,8 @@ upgrade_software (const Query *query, InfJobSnapshot *snapshot, InfSoftwareRepai
 {
   if (query->no_retry)
     {
-      set_cause (repair, &(InfCause){ INF_CAUSE_UPGRADE_FAILED, .because = &(InfCause){ query->no_retry } });
+      set_cause (repair, &(InfCause){ INF_CAUSE_UPGRADE_FAILED,
+                                      .because = &(InfCause){ query->no_retry } });
       return TRUE;
     }
   g_autoptr (InfSoftware) software
@@ -334,7 +337,8 @@ require_copy (const Query *query, InfJobSnapshot *snapshot, InfSoftwareRepair *r
   repair->is_installed = TRUE;
   if (query->no_retry)
     {
-      set_cause (repair, &(InfCause){ INF_CAUSE_INPUTS_MOUNTED, .then = &(InfCause){ query->no_retry } });
+      set_cause (repair,
+                 &(InfCause){ INF_CAUSE_INPUTS_MOUNTED, .then = &(InfCause){ query->no_retry } });
       return inf_learned_software_add (
           inf_software_finder_get_cache_dir (query->context->software_finder), query->spec,
           query->findings, items, error);

@@ -260,12 +260,13 @@ get_shown_state (const InfTaskTable *self, const InfTaskRow *row)
   return row->state;
 }
 
-/* Returns: why a task has failed. It borrows from @job, @row and @ret_detail, because copying a
+/* Returns: why a task has failed. It borrows from the arguments, because copying a
  *   cause would take most of the time for a table of failed tasks */
 static InfCause
-explain_failure (const InfJob *job, const InfTaskRow *row, char **ret_detail)
+explain_failure (const InfJob *job, const InfTaskRow *row, char **ret_detail,
+                 InfCause **ret_because)
 {
-  InfCause cause = { .code = INF_CAUSE_TASK_STOPPED, .detail = row->line };
+  InfCause cause = { .code = INF_CAUSE_TASK_STOPPED };
 
   if (row->stop == INF_TASK_STOP_NONE)
     {
@@ -289,9 +290,11 @@ explain_failure (const InfJob *job, const InfTaskRow *row, char **ret_detail)
                           .other = job->name };
     }
   else if (row->stop == INF_TASK_STOP_CRASH)
-    cause.detail = "killed the task runner";
-  else if (!row->line)
-    cause.detail = "it exceeded a limit of its host";
+    *ret_because = inf_cause_copy (&(InfCause){ INF_CAUSE_TASK_RUNNER_KILLED });
+  else
+    *ret_because = inf_cause_from_host_text (row->line)
+                       ?: inf_cause_copy (&(InfCause){ INF_CAUSE_OVER_SOME_LIMIT });
+  cause.because = *ret_because;
   return cause;
 }
 
@@ -303,7 +306,7 @@ format_reason (const InfTaskRow *row, const InfCause *cause)
   if (inf_cause_is (cause, INF_CAUSE_EXITED))
     return inf_task_line_format_reason (row->line);
   if (inf_cause_is (cause, INF_CAUSE_TASK_STOPPED))
-    return g_strdup (cause->detail);
+    return inf_cause_explain (cause->because, INF_CAUSE_STYLE_MESSAGE);
   /* Only a copy has a value in every field. */
   g_autoptr (InfCause) copy = cause ? inf_cause_copy (cause) : NULL;
   return inf_cause_explain (copy, INF_CAUSE_STYLE_MESSAGE);
@@ -321,7 +324,9 @@ inf_task_table_summarize (const InfTaskTable *table, const InfTaskRow **rows, In
   if (view->n_errors == 0)
     return;
   g_autofree char *detail = NULL;
-  const InfCause cause = explain_failure (table->job, rows[view->error_position], &detail);
+  g_autoptr (InfCause) because = NULL;
+  const InfCause cause
+      = explain_failure (table->job, rows[view->error_position], &detail, &because);
   view->error = inf_cause_copy (&cause);
   view->error_index = inf_task_table_get_index (table, view->error_position);
 }
@@ -351,12 +356,13 @@ inf_task_table_query (const InfTaskTable *table, const InfTaskRow **rows, InfTas
         continue;
       g_autofree char *value = table->values ? g_utf8_make_valid (table->values[i], -1) : NULL;
       g_autofree char *detail = NULL;
+      g_autoptr (InfCause) because = NULL;
       InfCause failure;
       InfCause *cause = NULL;
 
       if (shown == INF_ARRAY_TASK_FAILED)
         {
-          failure = explain_failure (table->job, row, &detail);
+          failure = explain_failure (table->job, row, &detail, &because);
           cause = &failure;
         }
       g_autofree char *reason = format_reason (row, cause);

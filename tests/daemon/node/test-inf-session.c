@@ -257,7 +257,8 @@ test_stops_when_the_last_lease_is_closed (Fixture *fixture, gconstpointer data)
   g_autoptr (InfLease) lease = take_lease (fixture);
   gboolean is_stopped = FALSE;
 
-  inf_session_stop_async (fixture->session, "leaves", 3600 * 1000, FALSE, on_stopped, &is_stopped);
+  inf_session_stop_async (fixture->session, INF_CAUSE_HOST_SHUTTING_DOWN, 3600 * 1000, FALSE,
+                          on_stopped, &is_stopped);
   while (inf_host_admission_get_slots_used (fixture->session->host->admission) > 0)
     g_main_context_iteration (NULL, TRUE);
   g_assert_false (is_stopped);
@@ -273,7 +274,8 @@ test_stops_without_waiting_for_absent_submitters (Fixture *fixture, gconstpointe
   g_autoptr (InfLease) lease = take_lease (fixture);
   gboolean is_stopped = FALSE;
 
-  inf_session_stop_async (fixture->session, "leaves", 20, FALSE, on_stopped, &is_stopped);
+  inf_session_stop_async (fixture->session, INF_CAUSE_HOST_SHUTTING_DOWN, 20, FALSE, on_stopped,
+                          &is_stopped);
   while (!is_stopped)
     g_main_context_iteration (NULL, TRUE);
   g_assert_cmpuint (inf_session_count_leases (fixture->session), ==, 0);
@@ -298,7 +300,8 @@ test_may_be_closed_while_it_stops (Fixture *fixture, gconstpointer data)
   g_autoptr (InfLease) lease = take_lease (fixture);
   gboolean is_stopped = FALSE;
 
-  inf_session_stop_async (fixture->session, "leaves", 3600 * 1000, FALSE, on_stopped, &is_stopped);
+  inf_session_stop_async (fixture->session, INF_CAUSE_HOST_SHUTTING_DOWN, 3600 * 1000, FALSE,
+                          on_stopped, &is_stopped);
   inf_session_close (fixture->session);
   g_assert_null (fixture->session->host);
   while (!is_stopped)

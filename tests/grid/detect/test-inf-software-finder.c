@@ -146,7 +146,8 @@ static void
 assert_notice (Fixture *f, const char *part)
 {
   g_assert_cmpuint (f->software->notices->len, >, 0);
-  g_autofree char *text = inf_cause_explain (f->software->notices->pdata[0], INF_CAUSE_STYLE_TERMINAL);
+  g_autofree char *text
+      = inf_cause_explain (f->software->notices->pdata[0], INF_CAUSE_STYLE_TERMINAL);
 
   g_assert_nonnull (strstr (text, part));
 }

@@ -57,20 +57,20 @@ test_exit_is_saved_then_synced (void)
   EXPECT (INF_LEASE_DO_SAVE, INF_LEASE_ON_VOUCHER);
   SEND (INF_LEASE_ON_SAVED);
   expect_at (0, STOP & ~INF_LEASE_DO_STOP_SANDBOX);
-  EXPECT (0, INF_LEASE_ON_WITHDRAW, "owner");
+  EXPECT (0, INF_LEASE_ON_WITHDRAW, &(InfCause){ INF_CAUSE_STOPPED_BY_OWNER });
   EXPECT (INF_LEASE_DO_FINISH_SPOOL, INF_LEASE_ON_SANDBOX_STOPPED);
   g_assert_cmpint (inf_lease_machine_get_state (&machine), ==, INF_HOST_LEASE_RUNNING);
   EXPECT (INF_LEASE_DO_SETTLE | INF_LEASE_DO_SAVE | INF_LEASE_DO_REPORT_STATE,
           INF_LEASE_ON_SPOOL_FINISHED);
   SEND (INF_LEASE_ON_SAVED);
-  EXPECT (0, INF_LEASE_ON_END, "too late");
+  EXPECT (0, INF_LEASE_ON_END, &(InfCause){ INF_CAUSE_DISK_FULL });
   expect_at (3 * SECOND, INF_LEASE_DO_SYNC);
   readings.now_us = 50 * INF_RETENTION_US;
   EXPECT (0, INF_LEASE_ON_TIMER);
   SEND (INF_LEASE_ON_DISCARD, "space");
   expect_at (0, INF_LEASE_DO_SETTLE | INF_LEASE_DO_FORGET | INF_LEASE_DO_REPORT_STATE);
   EXPECT (0, INF_LEASE_ON_CLOSE);
-  g_assert_null (machine.end_reason);
+  g_assert_null (machine.end_cause);
 }
 
 static void
@@ -80,12 +80,12 @@ test_first_host_enforces_time_limit (void)
   expect_at (readings.funded_end_us - inf_job_grace_us (readings.funded_us),
              INF_LEASE_DO_NOTE_TIME_OVER | INF_LEASE_DO_TERMINATE);
   expect_at (readings.funded_end_us, STOP);
-  g_assert_null (machine.end_reason);
+  g_assert_null (machine.end_cause);
 
   launch ();
   readings.is_first_host = FALSE;
   expect_at (readings.funded_end_us, STOP);
-  g_assert_nonnull (machine.end_reason);
+  g_assert_nonnull (machine.end_cause);
 }
 
 static void
@@ -96,21 +96,22 @@ test_step_server_exit_is_a_failure (void)
   SEND (INF_LEASE_ON_EXIT);
   SEND (INF_LEASE_ON_TIMER);
   SEND (INF_LEASE_ON_SANDBOX_STOPPED);
-  g_assert_null (machine.end_reason);
+  g_assert_null (machine.end_cause);
   SEND (INF_LEASE_ON_SPOOL_FINISHED);
-  g_assert_nonnull (machine.end_reason);
+  g_assert_nonnull (machine.end_cause);
 }
 
 static void
 test_earliest_withdrawal_applies (void)
 {
   launch ();
-  EXPECT (INF_LEASE_DO_TERMINATE, INF_LEASE_ON_WITHDRAW, "first", .notice_s = 60);
-  EXPECT (0, INF_LEASE_ON_WITHDRAW, "second", .notice_s = 30);
-  EXPECT (0, INF_LEASE_ON_WITHDRAW, "third", .notice_s = 90);
-  EXPECT (0, INF_LEASE_ON_OVERDRAWN, "fourth");
+  EXPECT (INF_LEASE_DO_TERMINATE, INF_LEASE_ON_WITHDRAW, &(InfCause){ INF_CAUSE_STOPPED_BY_OWNER },
+          .notice_s = 60);
+  EXPECT (0, INF_LEASE_ON_WITHDRAW, &(InfCause){ INF_CAUSE_PAUSED }, .notice_s = 30);
+  EXPECT (0, INF_LEASE_ON_WITHDRAW, &(InfCause){ INF_CAUSE_PAUSED }, .notice_s = 90);
+  EXPECT (0, INF_LEASE_ON_OVERDRAWN, &(InfCause){ INF_CAUSE_LEASE_UNPAID });
   expect_at (30 * SECOND, STOP);
-  g_assert_cmpstr (machine.end_reason, ==, "first");
+  g_assert_cmpint (machine.end_cause->code, ==, INF_CAUSE_STOPPED_BY_OWNER);
 }
 
 static void
@@ -121,7 +122,7 @@ test_false_notice_ends_lease (void)
   readings.now_us += SECOND;
   SEND (INF_LEASE_ON_NOTICE);
   expect_at (2 * INF_HOST_POLICY_MAX_NOTICE_S * SECOND, STOP);
-  g_assert_nonnull (machine.end_reason);
+  g_assert_nonnull (machine.end_cause);
 }
 
 static void
@@ -141,12 +142,12 @@ static void
 test_retention_is_bounded (void)
 {
   launch ();
-  EXPECT (STOP, INF_LEASE_ON_OVER_DISK_LIMIT, "too large");
+  EXPECT (STOP, INF_LEASE_ON_OVER_DISK_LIMIT, &(InfCause){ INF_CAUSE_OVER_DISK_LIMIT });
   SEND (INF_LEASE_ON_SPOOL_FINISHED);
   readings.fetched_us = 599 * SECOND;
   readings.disk_bytes = 5 * INF_UNPAID_MIN_BYTES_PER_S;
   g_assert_cmpint (inf_lease_machine_get_deadline_us (&machine, &readings), ==, 605 * SECOND);
-  EXPECT (0, INF_LEASE_ON_DISCARD, "no space");
+  EXPECT (0, INF_LEASE_ON_DISCARD, &(InfCause){ INF_CAUSE_DISK_NEEDED });
   expect_at (0, INF_LEASE_DO_SETTLE | INF_LEASE_DO_REPORT_STATE);
 }
 
@@ -171,7 +172,7 @@ test_job_is_frozen_while_any_host_has_a_reason (void)
   readings.funded_end_us = 50000 * SECOND;
   readings.unpaid_us = 50000 * SECOND;
   expect_at (29000 * SECOND, STOP);
-  g_assert_cmpstr (machine.end_reason, ==, "the lease expired");
+  g_assert_cmpint (machine.end_cause->code, ==, INF_CAUSE_LEASE_EXPIRED);
 }
 
 static void
@@ -191,7 +192,8 @@ test_stop_thaws_job_for_its_notice (void)
 {
   launch ();
   SEND (INF_LEASE_ON_OWN_SUSPENSION, .own_reason = INF_SUSPENSION_PAUSED);
-  EXPECT (THAW | INF_LEASE_DO_TERMINATE, INF_LEASE_ON_WITHDRAW, "owner", .notice_s = 10);
+  EXPECT (THAW | INF_LEASE_DO_TERMINATE, INF_LEASE_ON_WITHDRAW,
+          &(InfCause){ INF_CAUSE_STOPPED_BY_OWNER }, .notice_s = 10);
   expect_at (10 * SECOND, STOP);
 }
 

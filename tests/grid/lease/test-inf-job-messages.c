@@ -237,15 +237,20 @@ static void
 test_stopped_reply_has_reason (void)
 {
   g_autoptr (GBytes) bill = g_bytes_new_static ("bill", 4);
-  InfLeaseStopped reply = { .bill = bill, .reason = (char *)"too\nlarge" };
+  InfLeaseStopped reply
+      = { .bill = bill, .cause = &(InfCause){ INF_CAUSE_SYSTEM_MESSAGE, .detail = "too\nlarge" } };
   g_autoptr (InfLeaseStopped) by_host = round_trip (&inf_lease_stopped_type, &reply, NULL);
 
   g_assert_true (g_bytes_equal (by_host->bill, bill));
-  g_assert_cmpstr (by_host->reason, ==, "too large");
+  g_assert_cmpstr (by_host->cause->detail, ==, "too large");
 
-  reply.reason = NULL;
+  reply.cause = &(InfCause){ INF_CAUSE_ENVIRONMENT_NOT_SENT, .directory = "/home/a" };
+  g_autoptr (InfLeaseStopped) unlisted = round_trip (&inf_lease_stopped_type, &reply, NULL);
+  g_assert_cmpint (unlisted->cause->code, ==, INF_CAUSE_NO_CAUSE_GIVEN);
+
+  reply.cause = NULL;
   g_autoptr (InfLeaseStopped) by_submitter = round_trip (&inf_lease_stopped_type, &reply, NULL);
-  g_assert_null (by_submitter->reason);
+  g_assert_null (by_submitter->cause);
 }
 
 static void

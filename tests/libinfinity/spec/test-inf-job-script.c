@@ -75,7 +75,8 @@ apply (const char *lines, const char *given)
   g_string_replace (text, "uint32 ", "", 0);
   g_string_replace (text, "uint64 ", "", 0);
   g_string_replace (text, "'", "", 0);
-  g_autofree char *notice = inf_notices_explain (notices, INF_TOPIC_SUBMISSION, INF_CAUSE_STYLE_TERMINAL);
+  g_autofree char *notice
+      = inf_notices_explain (notices, INF_TOPIC_SUBMISSION, INF_CAUSE_STYLE_TERMINAL);
   g_string_append (text, notice);
   return g_string_free (text, FALSE);
 }

@@ -139,19 +139,18 @@ send_plain (Helper *helper, const InfRecordType *type, gconstpointer record)
 }
 
 static void
-end_with_reason (Helper *helper, const char *reason)
+end_with_cause (Helper *helper, InfCause *cause)
 {
-  send_plain (helper, &inf_sandbox_failure_type, &(InfSandboxFailure){ reason });
+  send_plain (helper, &inf_sandbox_failure_type, &(InfSandboxFailure){ cause });
   helper->ended = TRUE;
 }
 
-/* @exceeded_memory_bytes: the memory limit, or 0 if the job has exceeded another one */
+/* A retry would only fail again. */
 static void
-end_over_limit (Helper *helper, const char *reason, guint64 exceeded_memory_bytes)
+end_over_limit (Helper *helper, InfCause *cause)
 {
   send_plain (helper, &inf_sandbox_failure_type,
-              &(InfSandboxFailure){ reason, .is_over_limit = TRUE,
-                                    .exceeded_memory_bytes = exceeded_memory_bytes });
+              &(InfSandboxFailure){ cause, .is_over_limit = TRUE });
   helper->ended = TRUE;
 }
 
@@ -294,7 +293,7 @@ check_suspension (Helper *helper)
 
   gboolean is_at_rest = inf_freezer_enforce (helper->freezer);
   if (!is_at_rest)
-    end_with_reason (helper, "the job kept running while it was suspended");
+    end_with_cause (helper, &(InfCause){ INF_CAUSE_RAN_WHILE_SUSPENDED });
 }
 
 static void
@@ -448,15 +447,12 @@ receive_all (Helper *helper)
 static gboolean
 end_if_out_of_memory (Helper *helper)
 {
-  g_autofree char *reason = NULL;
+  guint64 limit_bytes = helper->setup->config->limits.memory_bytes;
 
   if (!inf_cgroup_has_killed (helper->setup->cgroup))
     return FALSE;
-  helper->peak_memory_bytes = helper->setup->config->limits.memory_bytes;
-  reason = g_strdup_printf (
-      "over its memory limit: the kernel killed a process at %" G_GUINT64_FORMAT " MiB",
-      helper->setup->config->limits.memory_bytes >> 20);
-  end_over_limit (helper, reason, helper->setup->config->limits.memory_bytes);
+  helper->peak_memory_bytes = limit_bytes;
+  end_over_limit (helper, &(InfCause){ INF_CAUSE_OVER_MEMORY_LIMIT, .memory_bytes = limit_bytes });
   return TRUE;
 }
 
@@ -468,9 +464,9 @@ note_folder_ended (Helper *helper, int wait_status)
 {
   helper->folder_pid = 0;
   if (WIFEXITED (wait_status) && WEXITSTATUS (wait_status) == INF_FOLDER_EXIT_PROTOCOL_ERROR)
-    end_with_reason (helper, "the job's first host violated the shared folder protocol");
+    end_with_cause (helper, &(InfCause){ INF_CAUSE_FOLDER_PROTOCOL_VIOLATED });
   else if (wait_status != 0)
-    end_with_reason (helper, "the shared folder process failed");
+    end_with_cause (helper, &(InfCause){ INF_CAUSE_FOLDER_PROCESS_FAILED });
 }
 
 /* A command fails to start if the shared folder process exits, and may be reaped before it. The
@@ -526,7 +522,6 @@ check_usage (Helper *helper)
   guint max_wait_ms = yields ? MAX_WATCH_MS : INF_AUTOGROUP_RETRY_MS;
   guint max_threads = limits->n_processes ? limits->n_processes : DEFAULT_PROCESSES;
   guint wait_ms = max_wait_ms;
-  g_autofree char *reason = NULL;
   InfProcessUsage usage;
 
   if (end_if_out_of_memory (helper))
@@ -539,19 +534,17 @@ check_usage (Helper *helper)
   /* Below the limit, the memory watch counts only the largest process. */
   guint64 total_bytes = helper->memory_watch ? MAX (used_bytes, usage.memory_bytes) : used_bytes;
   helper->peak_memory_bytes = MAX (helper->peak_memory_bytes, total_bytes);
-  gboolean is_out_of_memory = used_bytes > limits->memory_bytes;
-  if (is_out_of_memory)
-    reason = g_strdup_printf ("over its memory limit: %" G_GUINT64_FORMAT " of %" G_GUINT64_FORMAT
-                              " MiB",
-                              (used_bytes + (1 << 20) - 1) >> 20, limits->memory_bytes >> 20);
-  /* Allow for bubblewrap's own processes, which RLIMIT_NPROC does not count. */
-  else if (usage.n_threads > max_threads + 2 * g_hash_table_size (helper->commands))
-    reason = g_strdup_printf ("over its process limit: %u of %u; the limit is fixed, so use fewer "
-                              "threads or more hosts",
-                              usage.n_threads, max_threads);
-  if (reason)
+  if (used_bytes > limits->memory_bytes)
     {
-      end_over_limit (helper, reason, is_out_of_memory ? limits->memory_bytes : 0);
+      end_over_limit (
+          helper, &(InfCause){ INF_CAUSE_OVER_MEMORY_LIMIT, .memory_bytes = limits->memory_bytes });
+      return 0;
+    }
+  /* Allow for bubblewrap's own processes, which RLIMIT_NPROC does not count. */
+  if (usage.n_threads > max_threads + 2 * g_hash_table_size (helper->commands))
+    {
+      end_over_limit (helper, &(InfCause){ INF_CAUSE_OVER_PROCESS_LIMIT, .found = usage.n_threads,
+                                           .requested = max_threads });
       return 0;
     }
   return (int)MIN (wait_ms, max_wait_ms);
@@ -797,7 +790,7 @@ inf_sandbox_helper_run (const InfHelperSetup *setup)
   signal (SIGPIPE, SIG_IGN);
   if (!set_up (&helper, &error))
     {
-      end_with_reason (&helper, error->message);
+      end_with_cause (&helper, &(InfCause){ INF_CAUSE_SYSTEM_MESSAGE, .detail = error->message });
       return 1;
     }
   if (setup->config->input_layers[0])

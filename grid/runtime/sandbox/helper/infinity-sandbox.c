@@ -50,13 +50,14 @@ typedef struct
 } Supervisor;
 
 static void
-report_failure (int control_fd, const char *reason)
+report_failure (int control_fd, const char *detail)
 {
+  InfCause cause = { INF_CAUSE_SYSTEM_MESSAGE, .detail = detail };
   g_autoptr (InfSocketMessage) message
-      = inf_socket_message_new (&inf_sandbox_failure_type, &(InfSandboxFailure){ reason });
+      = inf_socket_message_new (&inf_sandbox_failure_type, &(InfSandboxFailure){ &cause });
 
   if (!inf_socket_message_send (message, control_fd, NULL))
-    g_printerr ("infinity-sandbox: %s\n", reason);
+    g_printerr ("infinity-sandbox: %s\n", detail);
 }
 
 static gboolean

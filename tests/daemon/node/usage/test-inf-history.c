@@ -89,7 +89,6 @@ put_lease (Fixture *fixture, const char *id, gint64 ended_unix_us, guint64 earne
                                .submitter = (char *)"client",
                                .submitter_name = (char *)"oak",
                                .program = (char *)"taskadd",
-                               .end_reason = (char *)"",
                                .slots = 2,
                                .ended_unix_us = ended_unix_us,
                                .earned_ucredits = earned };

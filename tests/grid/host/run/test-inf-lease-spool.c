@@ -144,7 +144,7 @@ test_streamed_output_waits_for_its_reader (void)
 }
 
 static void
-on_failed (InfLeaseSpool *spool, const char *reason, guint *n_failures)
+on_failed (InfLeaseSpool *spool, const InfCause *cause, guint *n_failures)
 {
   ++*n_failures;
 }

@@ -218,11 +218,11 @@ test_process_ids_differ (void)
 }
 
 static void
-on_ended (InfSandbox *sandbox, const char *reason, gpointer user_data)
+on_ended (InfSandbox *sandbox, const InfCause *cause, gpointer user_data)
 {
   char **ret_reason = user_data;
 
-  *ret_reason = g_strdup (reason ? reason : "stopped");
+  *ret_reason = inf_cause_explain (cause, INF_CAUSE_STYLE_MESSAGE) ?: g_strdup ("stopped");
 }
 
 static gboolean

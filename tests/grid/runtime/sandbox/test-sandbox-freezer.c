@@ -256,9 +256,9 @@ test_host_ends_slice (Fixture *f, gconstpointer data)
 }
 
 static void
-on_ended (InfSandbox *sandbox, const char *reason, Fixture *f)
+on_ended (InfSandbox *sandbox, const InfCause *cause, Fixture *f)
 {
-  f->reason = g_strdup (reason);
+  f->reason = inf_cause_explain (cause, INF_CAUSE_STYLE_MESSAGE);
 }
 
 /* Does what a timer of the job can do. Returns whether the sandbox has ended. */

@@ -207,11 +207,11 @@ own_a_sandbox (void)
 }
 
 static void
-on_ended (InfSandbox *sandbox, const char *reason, gpointer user_data)
+on_ended (InfSandbox *sandbox, const InfCause *cause, gpointer user_data)
 {
   char **ret_reason = user_data;
 
-  *ret_reason = g_strdup (reason);
+  *ret_reason = inf_cause_explain (cause, INF_CAUSE_STYLE_MESSAGE);
 }
 
 static gboolean
@@ -274,7 +274,7 @@ test_a_failed_start_names_the_cause (void)
 }
 
 static void
-on_cancelled_end (InfSandbox *sandbox, const char *reason, gpointer user_data)
+on_cancelled_end (InfSandbox *sandbox, const InfCause *cause, gpointer user_data)
 {
   *(gboolean *)user_data = TRUE;
 }

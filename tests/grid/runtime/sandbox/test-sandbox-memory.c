@@ -42,9 +42,9 @@ static const Kind kinds[] = {
 };
 
 static void
-on_ended (InfSandbox *sandbox, const char *reason, gpointer user_data)
+on_ended (InfSandbox *sandbox, const InfCause *cause, gpointer user_data)
 {
-  *(char **)user_data = g_strdup (reason);
+  *(char **)user_data = inf_cause_explain (cause, INF_CAUSE_STYLE_MESSAGE);
 }
 
 static void

@@ -634,7 +634,8 @@ static const char *
 end_search (JobFixture *f, InfJobEventType type, gboolean is_installed)
 {
   InfJobEvent added = { type, .added = { (const char *const *)f->run->missing, "use --with" } };
-  InfJobEvent not_added = { type, .not_added = { &(InfCause){ INF_CAUSE_SEARCH_TIMEOUT }, NULL, is_installed } };
+  InfJobEvent not_added
+      = { type, .not_added = { &(InfCause){ INF_CAUSE_SEARCH_TIMEOUT }, NULL, is_installed } };
 
   return job_fixture_send (f, type == INF_JOB_EVENT_SOFTWARE_ADDED ? added : not_added);
 }
