@@ -1,5 +1,7 @@
 #include "daemon/node/inf-session.h"
 
+#include "grid/submit/inf-queue-shutdown.h"
+
 #include <string.h>
 
 #define MONTHLY_LIMIT_POLL_MS 10000
@@ -318,7 +320,7 @@ inf_session_stop_async (InfSession *session, InfCauseCode cause, guint timeout_m
   inf_capacity_set_draining (session->capacity, TRUE);
   if (is_leaving_grid)
     inf_capacity_withdraw (session->capacity);
-  inf_job_queue_stop_async (session->jobs, reason, on_jobs_stopped, task);
+  inf_queue_shutdown_async (session->jobs, reason, on_jobs_stopped, task);
 }
 
 /**

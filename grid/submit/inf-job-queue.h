@@ -2,9 +2,11 @@
 
 #include "grid/submit/plan/inf-plan.h"
 #include "grid/submit/run/inf-active-job.h"
-#include "grid/submit/task/inf-task-query.h"
 
 #include <gio/gio.h>
+
+typedef struct _InfArray InfArray;
+typedef struct _InfTaskBrowser InfTaskBrowser;
 
 #define INF_TYPE_JOB_QUEUE (inf_job_queue_get_type ())
 G_DECLARE_FINAL_TYPE (InfJobQueue, inf_job_queue, INF, JOB_QUEUE, GObject)
@@ -12,7 +14,8 @@ G_DECLARE_FINAL_TYPE (InfJobQueue, inf_job_queue, INF, JOB_QUEUE, GObject)
 /**
  * InfJobQueue:
  *
- * The jobs submitted from this node.
+ * The jobs submitted from this node. It owns the active ones, which inf_job_submit_async() and
+ * inf_job_retry_async() add, and inf_queue_shutdown_async() stops.
  *
  * Signals:
  * `job-changed` (InfJob *job): a job was added, or something other than its log changed
@@ -29,10 +32,6 @@ InfPlan *inf_job_queue_plan (InfJobQueue *jobs, const InfJobSpec *spec,
                              const InfJobFindings *findings);
 void inf_job_queue_find_predecessors (InfJobQueue *jobs, const InfJobSpec *spec,
                                       InfJobFindings *findings);
-void inf_job_queue_submit_async (InfJobQueue *jobs, InfJobSpec *spec, InfJobFindings *findings,
-                                 InfJobStdin *in, InfCopy *copy, GAsyncReadyCallback callback,
-                                 gpointer user_data);
-InfJob *inf_job_queue_submit_finish (GAsyncResult *result, GError **error);
 InfJob *inf_job_queue_get (InfJobQueue *jobs, const char *text, GError **error);
 InfJobRows *inf_job_queue_select (InfJobQueue *jobs, const char *filter, guint offset, guint limit,
                                   guint *ret_total, GError **error);
@@ -44,17 +43,22 @@ gboolean inf_job_queue_remove (InfJobQueue *jobs, InfJob *job, GError **error);
 gboolean inf_job_queue_is_finishing (InfJobQueue *jobs, const InfJob *job);
 guint inf_job_queue_count_active (InfJobQueue *jobs);
 gboolean inf_job_queue_is_idle (InfJobQueue *jobs, gboolean counts_detached);
-
-gboolean inf_job_queue_query_tasks (InfJobQueue *jobs, InfJob *job, InfTaskQuery *query,
-                                    GError **error);
-GBytes *inf_job_queue_read_task_log (InfJobQueue *jobs, InfJob *job, guint index, guint64 offset,
-                                     GError **error);
-gboolean inf_job_queue_cancel_tasks (InfJobQueue *jobs, InfJob *job, const char *indices,
-                                     GError **error);
-
-void inf_job_queue_retry_async (InfJobQueue *jobs, InfJob *job, const InfJobLimits *limits,
-                                InfCopy *copy, GAsyncReadyCallback callback, gpointer user_data);
 void inf_job_queue_cancel_async (InfJobQueue *jobs, InfJob *job, const char *reason,
                                  GAsyncReadyCallback callback, gpointer user_data);
-void inf_job_queue_stop_async (InfJobQueue *jobs, const char *reason, GAsyncReadyCallback callback,
+InfTaskBrowser *inf_job_queue_get_task_browser (InfJobQueue *jobs);
+
+/* For submissions, retries, releases, the task browser and the shutdown. */
+InfJobContext *inf_job_queue_get_context (InfJobQueue *jobs);
+InfJobStore *inf_job_queue_get_store (InfJobQueue *jobs);
+InfResultWriter *inf_job_queue_get_result_writer (InfJobQueue *jobs);
+guint64 inf_job_queue_quote (InfJobQueue *self, const InfJobSpec *spec,
+                             const InfJobFindings *findings, const InfJob *job);
+void inf_job_queue_activate (InfJobQueue *self, InfJob *job, InfJobStdin *in, InfJobEventType type);
+InfActiveJob *inf_job_queue_lookup (InfJobQueue *jobs, const InfJob *job);
+InfArray *inf_job_queue_lookup_array (InfJobQueue *jobs, const InfJob *job);
+GPtrArray *inf_job_queue_list_active (InfJobQueue *self);
+bool inf_job_queue_has_starting_array (InfJobQueue *jobs);
+void inf_job_queue_close (InfJobQueue *jobs);
+gboolean inf_job_queue_check_open (InfJobQueue *jobs, GError **error);
+void inf_job_queue_wait_async (InfJobQueue *jobs, const InfJob *job, GAsyncReadyCallback callback,
                                gpointer user_data);

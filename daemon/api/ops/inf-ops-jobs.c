@@ -11,6 +11,9 @@
 #include "discovery/identity/inf-node-name.h"
 #include "grid/host/collect/inf-live-files.h"
 #include "grid/submit/collect/inf-host-files.h"
+#include "grid/submit/inf-job-retry.h"
+#include "grid/submit/inf-job-submission.h"
+#include "grid/submit/inf-task-browser.h"
 #include "grid/submit/inputs/inf-approvals.h"
 #include "grid/submit/inputs/inf-file-choice.h"
 #include "grid/submit/inputs/inf-held-spec.h"
@@ -420,7 +423,7 @@ on_submitted (GObject *source, GAsyncResult *result, gpointer user_data)
   InfOp *op = user_data;
   const Request *request = op->data;
   GError *error = NULL;
-  g_autoptr (InfJob) job = inf_job_queue_submit_finish (result, &error);
+  g_autoptr (InfJob) job = inf_job_submit_finish (result, &error);
 
   if (!job)
     {
@@ -439,8 +442,8 @@ start_submission (InfOp *op, GError **error)
   Request *request = op->data;
 
   request->spec->needs_stdin = request->needs_stdin;
-  inf_job_queue_submit_async (inf_node_get_jobs (op->node), request->spec, request->findings,
-                              g_steal_pointer (&request->in), op->copy, on_submitted, op);
+  inf_job_submit_async (inf_node_get_jobs (op->node), request->spec, request->findings,
+                        g_steal_pointer (&request->in), op->copy, on_submitted, op);
   return TRUE;
 }
 
@@ -548,8 +551,7 @@ inf_ops_retry_job (InfOp *op, const char *text, GVariant *dictionary, const char
 
   set_request (op, (Request){ .describe = inf_view_describe_job });
   if (limits && begin_cancellable_copy (op, copy_id, error))
-    inf_job_queue_retry_async (inf_node_get_jobs (op->node), job, limits, op->copy, on_submitted,
-                               op);
+    inf_job_retry_async (inf_node_get_jobs (op->node), job, limits, op->copy, on_submitted, op);
 }
 
 static void
@@ -752,6 +754,12 @@ check_task_state (const char *state, GError **error)
   return TRUE;
 }
 
+static InfTaskBrowser *
+get_task_browser (InfNode *node)
+{
+  return inf_job_queue_get_task_browser (inf_node_get_jobs (node));
+}
+
 static void
 add_task_view (const InfArrayTaskView *task, gpointer builder)
 {
@@ -767,7 +775,7 @@ inf_ops_list_array_tasks (InfOp *op, const char *text, const char *state, guint 
   InfTaskQuery query = { state, offset, MIN (limit, MAX_LISTED), add_task_view, tasks };
 
   if (job && check_task_state (state, error)
-      && inf_job_queue_query_tasks (inf_node_get_jobs (op->node), job, &query, error))
+      && inf_task_browser_query (get_task_browser (op->node), job, &query, error))
     inf_op_return (op, g_variant_new ("(uaa{sv})", query.n_matching, tasks), NULL);
 }
 
@@ -814,7 +822,7 @@ read_task_page (gpointer user_data)
   g_autoptr (InfJob) job = inf_ops_find_job (op->node, table->job_id, &error);
   InfTaskQuery query = { "", table->next, TASKS_PER_PAGE, add_task_row, table };
 
-  if (!job || !inf_job_queue_query_tasks (inf_node_get_jobs (op->node), job, &query, &error))
+  if (!job || !inf_task_browser_query (get_task_browser (op->node), job, &query, &error))
     {
       inf_op_return (op, NULL, error);
       return G_SOURCE_REMOVE;
@@ -850,8 +858,7 @@ inf_ops_read_task_log (InfNode *node, const char *text, guint index, guint64 off
 {
   g_autoptr (InfJob) job = inf_ops_find_job (node, text, error);
   g_autoptr (GBytes) bytes
-      = job ? inf_job_queue_read_task_log (inf_node_get_jobs (node), job, index, offset, error)
-            : NULL;
+      = job ? inf_task_browser_read_log (get_task_browser (node), job, index, offset, error) : NULL;
 
   return bytes ? inf_wire_variant_from_bytes (bytes) : NULL;
 }
@@ -861,7 +868,7 @@ inf_ops_cancel_tasks (InfOp *op, const char *text, const char *indices, GError *
 {
   g_autoptr (InfJob) job = inf_ops_find_job (op->node, text, error);
 
-  if (job && inf_job_queue_cancel_tasks (inf_node_get_jobs (op->node), job, indices, error))
+  if (job && inf_task_browser_cancel (get_task_browser (op->node), job, indices, error))
     inf_db_when_saved (on_submission_saved, op);
 }
 

@@ -1,0 +1,6 @@
+#pragma once
+
+#include "grid/submit/inf-job-queue.h"
+
+void inf_queue_shutdown_async (InfJobQueue *jobs, const char *reason, GAsyncReadyCallback callback,
+                               gpointer user_data);
