@@ -25,7 +25,7 @@ files_lib = static_library('inf-files',
   'swarm/inf-swarm-plan.c',
   'swarm/inf-swarm.c',
   c_pch: '../..' / gio_pch,
-  dependencies: [rpc_dep, soup_dep, zstd_dep])
+  dependencies: [rpc_dep, zstd_dep])
 
 files_dep = declare_dependency(
   link_with: files_lib,

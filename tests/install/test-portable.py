@@ -21,7 +21,7 @@ from program_cases import MICROMAMBA, create_conda_environment
 BUSYBOX = "/bin/busybox"
 # The sandbox covers /tmp before it starts bubblewrap.
 PLACES = {"elm": "/tmp/my programs", "ash": f"{HOME}/my programs"}
-HIDDEN = "glib-2.0 gio-2.0 gobject-2.0 json-glib-1.0 soup-3.0 ssh sodium sqlite3 archive seccomp microhttpd curl"
+HIDDEN = "glib-2.0 gio-2.0 gobject-2.0 json-glib-1.0 ssh sodium sqlite3 archive seccomp microhttpd curl"
 SUM = r"""#include <mpi.h>
 #include <stdio.h>
 int main (void) {

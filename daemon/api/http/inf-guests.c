@@ -3,7 +3,7 @@
 #include "common/inf-error.h"
 #include "libinfinity/views/inf-web-view.h"
 
-#include <libsoup/soup.h>
+#include <curl/curl.h>
 #include <string.h>
 
 /* In the worst case a guest dies right after a check. The next check starts 5 s later and two
@@ -11,12 +11,14 @@
 #define PERIOD_MS 5000
 #define CHECK_TIMEOUT_MS 1500
 #define MAX_MISSES 2
+#define POLL_MS 10
 
 struct _InfGuests
 {
   InfNode *node;
   GHashTable *by_name;
-  SoupSession *session;
+  CURLM *transfers;      /* the running health checks */
+  guint poll_timer;      /* drives those; 0 while there are none */
   GCancellable *stopped; /* cancelled on free, to end pending check calls */
 };
 
@@ -28,14 +30,14 @@ struct _InfGuests
  *        └────── response, or miss ───────┘ */
 typedef struct
 {
-  InfGuests *guests; /* the parent object; NULL once the guest is removed */
+  InfGuests *guests; /* the parent object */
   char *name;
   char *address; /* the guest's HTTP server, as "host:port" */
   GPtrArray *resources;
   InfRegistry *registry; /* weak; the search index that lists the guest's files */
 
-  guint timer;               /* starts the next health check, or times one out */
-  GCancellable *cancellable; /* cancels the running health check; NULL if none */
+  guint timer;    /* starts the next health check */
+  CURL *transfer; /* the running health check; NULL if none */
   gint64 check_started_us;
   guint n_misses;
   GPtrArray *checks; /* of GTask: callers waiting for the next health check */
@@ -44,14 +46,22 @@ typedef struct
 static void start_health_check (Guest *guest);
 
 static void
-guest_clear (Guest *guest)
+guest_free (Guest *guest)
 {
   g_free (guest->name);
   g_free (guest->address);
   g_ptr_array_unref (guest->resources);
   g_clear_weak_pointer (&guest->registry);
-  g_clear_object (&guest->cancellable);
   g_ptr_array_unref (guest->checks);
+  g_free (guest);
+}
+
+static void
+end_transfer (Guest *guest)
+{
+  if (guest->transfer)
+    curl_multi_remove_handle (guest->guests->transfers, guest->transfer);
+  g_clear_pointer (&guest->transfer, curl_easy_cleanup);
 }
 
 /* Notifies the callers that wait for the health check of @guest. A caller's task completes once
@@ -77,13 +87,12 @@ drop (Guest *guest)
   g_autoptr (GPtrArray) nothing = g_ptr_array_new ();
 
   g_hash_table_steal (guest->guests->by_name, guest->name);
-  guest->guests = NULL;
   g_clear_handle_id (&guest->timer, g_source_remove);
-  g_cancellable_cancel (guest->cancellable);
+  end_transfer (guest);
   if (registry && registry == guest->registry)
     inf_registry_set_guest (registry, guest->name, guest->address, nothing, NULL);
   settle_checks (guest);
-  g_rc_box_release_full (guest, (GDestroyNotify)guest_clear);
+  guest_free (guest);
 }
 
 static gboolean
@@ -138,45 +147,65 @@ handle_check_result (Guest *guest, gboolean is_alive)
   settle_checks (guest);
 }
 
-static void
-on_health_response (GObject *source, GAsyncResult *result, gpointer user_data)
+/* Returns: (nullable): a guest whose health check has ended */
+static Guest *
+find_checked (InfGuests *guests)
 {
-  Guest *guest = user_data;
-  SoupMessage *message = soup_session_get_async_result_message (SOUP_SESSION (source), result);
-  g_autoptr (GInputStream) body = soup_session_send_finish (SOUP_SESSION (source), result, NULL);
+  int n_left;
+  const CURLMsg *message = curl_multi_info_read (guests->transfers, &n_left);
+  char *guest = NULL;
 
-  if (guest->guests)
-    {
-      g_clear_handle_id (&guest->timer, g_source_remove);
-      g_clear_object (&guest->cancellable);
-      handle_check_result (guest, body && soup_message_get_status (message) == SOUP_STATUS_OK);
-    }
-  g_rc_box_release_full (guest, (GDestroyNotify)guest_clear);
+  if (message)
+    curl_easy_getinfo (message->easy_handle, CURLINFO_PRIVATE, &guest);
+  return (Guest *)guest;
 }
 
 static gboolean
-on_check_timeout (gpointer user_data)
+on_poll (gpointer user_data)
 {
-  Guest *guest = user_data;
+  InfGuests *guests = user_data;
+  int n_running = 0;
 
-  guest->timer = 0;
-  g_cancellable_cancel (guest->cancellable);
-  return G_SOURCE_REMOVE;
+  curl_multi_perform (guests->transfers, &n_running);
+  /* A callback of inf_guests_check_async() may start another check, and with it another timer. */
+  if (n_running == 0)
+    guests->poll_timer = 0;
+  for (Guest *guest = find_checked (guests); guest; guest = find_checked (guests))
+    {
+      long status = 0;
+
+      curl_easy_getinfo (guest->transfer, CURLINFO_RESPONSE_CODE, &status);
+      end_transfer (guest);
+      handle_check_result (guest, status == 200);
+    }
+  return n_running > 0 ? G_SOURCE_CONTINUE : G_SOURCE_REMOVE;
+}
+
+/* Ends the transfer, because only the status counts. */
+static size_t
+refuse_body (char *data, size_t size, size_t n, void *user_data)
+{
+  return 0;
 }
 
 static void
 start_health_check (Guest *guest)
 {
-  g_autofree char *uri = g_strdup_printf ("http://%s/api/node/health", guest->address);
-  g_autoptr (SoupMessage) message = soup_message_new (SOUP_METHOD_GET, uri);
+  InfGuests *guests = guest->guests;
+  g_autofree char *url = g_strdup_printf ("http://%s/api/node/health", guest->address);
 
-  soup_message_add_flags (message, SOUP_MESSAGE_NO_REDIRECT | SOUP_MESSAGE_NEW_CONNECTION);
-  soup_message_headers_append (soup_message_get_request_headers (message), "Connection", "close");
   guest->check_started_us = g_get_monotonic_time ();
-  guest->cancellable = g_cancellable_new ();
-  guest->timer = g_timeout_add (CHECK_TIMEOUT_MS, on_check_timeout, guest);
-  soup_session_send_async (guest->guests->session, message, G_PRIORITY_DEFAULT, guest->cancellable,
-                           on_health_response, g_rc_box_acquire (guest));
+  guest->transfer = curl_easy_init ();
+  curl_easy_setopt (guest->transfer, CURLOPT_URL, url);
+  curl_easy_setopt (guest->transfer, CURLOPT_PROXY, "");
+  curl_easy_setopt (guest->transfer, CURLOPT_FORBID_REUSE, 1L);
+  curl_easy_setopt (guest->transfer, CURLOPT_NOSIGNAL, 1L);
+  curl_easy_setopt (guest->transfer, CURLOPT_TIMEOUT_MS, (long)CHECK_TIMEOUT_MS);
+  curl_easy_setopt (guest->transfer, CURLOPT_WRITEFUNCTION, refuse_body);
+  curl_easy_setopt (guest->transfer, CURLOPT_PRIVATE, guest);
+  curl_multi_add_handle (guests->transfers, guest->transfer);
+  if (guests->poll_timer == 0)
+    guests->poll_timer = g_timeout_add (POLL_MS, on_poll, guests);
 }
 
 InfGuests *
@@ -187,9 +216,7 @@ inf_guests_new (InfNode *node)
   guests->node = node;
   guests->by_name = g_hash_table_new (g_str_hash, g_str_equal);
   guests->stopped = g_cancellable_new ();
-  guests->session
-      = soup_session_new_with_options ("proxy-resolver", NULL, "max-conns", INF_GUESTS_MAX,
-                                       "max-conns-per-host", INF_GUESTS_MAX, NULL);
+  guests->transfers = curl_multi_init ();
   return guests;
 }
 
@@ -203,8 +230,8 @@ inf_guests_free (InfGuests *guests)
   for (const GList *link = all; link; link = link->next)
     drop (link->data);
   g_hash_table_unref (guests->by_name);
-  soup_session_abort (guests->session);
-  g_object_unref (guests->session);
+  g_clear_handle_id (&guests->poll_timer, g_source_remove);
+  curl_multi_cleanup (guests->transfers);
   g_object_unref (guests->stopped);
   g_free (guests);
 }
@@ -273,7 +300,7 @@ is_free (InfGuests *guests, const char *name, const char *address, GError **erro
 static Guest *
 add_guest (InfGuests *guests, const char *name, const char *address)
 {
-  Guest *guest = g_rc_box_new0 (Guest);
+  Guest *guest = g_new0 (Guest, 1);
 
   guest->guests = guests;
   guest->name = g_strdup (name);
@@ -364,7 +391,7 @@ inf_guests_check_async (InfGuests *guests, const char *name, GAsyncReadyCallback
     {
       Guest *guest = selected->pdata[i];
       g_ptr_array_add (guest->checks, g_object_ref (task));
-      if (guest->cancellable)
+      if (guest->transfer)
         continue; /* a health check is already running */
       g_clear_handle_id (&guest->timer, g_source_remove);
       start_health_check (guest);

@@ -33,6 +33,7 @@ inf_http_call_free (InfHttpCall *call)
   g_free (call->node);
   g_clear_pointer (&call->object, json_object_unref);
   g_clear_pointer (&call->body, g_bytes_unref);
+  g_clear_pointer (&call->form_parts, g_ptr_array_unref);
   g_ptr_array_unref (call->response_headers);
   g_clear_pointer (&call->value, g_variant_unref);
   g_clear_pointer (&call->text, g_bytes_unref);
@@ -156,6 +157,14 @@ GBytes *
 inf_http_call_get_body (InfHttpCall *call)
 {
   return call->body;
+}
+
+/* Returns: (element-type InfHttpFormPart) (nullable): the parts of the body, if it is a valid form
+ */
+const GPtrArray *
+inf_http_call_get_form_parts (InfHttpCall *call)
+{
+  return call->form_parts;
 }
 
 /* Returns the JSON body of a POST request, or %NULL if the body is not JSON (see

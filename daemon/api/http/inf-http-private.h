@@ -21,7 +21,8 @@ struct _InfHttpCall
   char *node;
   JsonObject *object;
   GBytes *body;
-  InfOp *op; /* nullable; used in the main context only */
+  GPtrArray *form_parts; /* nullable; see inf_http_form_finish() */
+  InfOp *op;             /* nullable; used in the main context only */
 
   guint status;                     /* 0 until there is a response */
   GPtrArray *response_headers;      /* alternating names and values */

@@ -1,4 +1,5 @@
 #include "daemon/api/http/inf-http-connections.h"
+#include "daemon/api/http/inf-http-form.h"
 #include "daemon/api/http/inf-http-router.h"
 
 #include "common/inf-error.h"
@@ -69,7 +70,8 @@ typedef struct
   struct MHD_Connection *connection;
   int fd;
   InfHttpCall *call; /* NULL while the main context has it */
-  GByteArray *body;  /* NULL if the body is discarded */
+  GByteArray *body;  /* NULL if the body is a form, or is discarded */
+  InfHttpForm *form;
   gsize ignored_bytes;
 } Request;
 
@@ -253,6 +255,8 @@ handle_request (Request *request)
 
   call->body = request->body ? g_byte_array_free_to_bytes (g_steal_pointer (&request->body))
                              : g_bytes_new (NULL, 0);
+  if (request->form)
+    call->form_parts = inf_http_form_finish (request->form);
   if (call->route == server->cached_route && g_get_monotonic_time () < server->cached_until_us)
     {
       call->status = MHD_HTTP_OK;
@@ -382,7 +386,9 @@ on_headers (Request *request, const char *method, const char *target)
       && inf_http_route (call, method, scheme_end ? strchrnul (scheme_end + 3, '/') : target,
                          server->routes, server->key))
     {
-      if (!g_str_equal (call->route->method, "GET"))
+      if (g_strcmp0 (call->route->body_type, INF_HTTP_FORM_TYPE) == 0)
+        request->form = inf_http_form_new (request->connection);
+      else if (!g_str_equal (call->route->method, "GET"))
         request->body = g_byte_array_new ();
       renew_timeout (request, BODY_S);
       return MHD_YES;
@@ -410,7 +416,9 @@ on_request (void *server, struct MHD_Connection *connection, const char *target,
     }
   if (*size_bytes > 0)
     {
-      if (request->body)
+      if (request->form)
+        inf_http_form_add_data (request->form, data, *size_bytes);
+      else if (request->body)
         g_byte_array_append (request->body, (const guint8 *)data, (guint)*size_bytes);
       else
         request->ignored_bytes += *size_bytes;
@@ -433,6 +441,7 @@ on_request_done (void *data, struct MHD_Connection *connection, void **state,
   inf_http_connections_set_timeout (request->server->connections, request->fd, IDLE_S);
   g_clear_pointer (&request->call, inf_http_call_free);
   g_clear_pointer (&request->body, g_byte_array_unref);
+  g_clear_pointer (&request->form, inf_http_form_free);
 }
 
 static void

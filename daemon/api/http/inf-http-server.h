@@ -85,6 +85,7 @@ gboolean inf_http_call_get_number (InfHttpCall *call, const char *key, guint *va
 gboolean inf_http_call_get_number64 (InfHttpCall *call, const char *key, guint64 *value,
                                      GError **error);
 GBytes *inf_http_call_get_body (InfHttpCall *call);
+const GPtrArray *inf_http_call_get_form_parts (InfHttpCall *call);
 JsonObject *inf_http_call_get_object (InfHttpCall *call);
 gboolean inf_http_call_accepts (InfHttpCall *call, const char *type);
 InfWebCaller inf_http_call_get_caller (InfHttpCall *call);

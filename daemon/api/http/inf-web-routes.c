@@ -197,8 +197,7 @@ handle_plan (InfHttpCall *call, InfWeb *web, GError **error)
 static gboolean
 read_upload (InfOp *op, GError **error)
 {
-  InfWebUpload *upload = inf_web_upload_read (inf_http_call_get_header (op->call, "content-type"),
-                                              inf_http_call_get_body (op->call), error);
+  InfWebUpload *upload = inf_web_upload_read (inf_http_call_get_form_parts (op->call), error);
 
   op->data = inf_op_own (op, upload, (GDestroyNotify)inf_web_upload_free);
   return upload != NULL;
@@ -417,7 +416,7 @@ const InfHttpRoute inf_web_routes[] = {
   { "GET", "/api/leases", INF_WEB_CALLER_OWNER, NULL, handle_leases },
   { "GET", "/api/tasks", INF_WEB_CALLER_OWNER, NULL, handle_builtins },
   { "POST", "/api/plan", INF_WEB_CALLER_OWNER, NULL, handle_plan },
-  { "POST", "/api/uploads", INF_WEB_CALLER_OWNER, INF_WEB_UPLOAD_TYPE, handle_upload, 0,
+  { "POST", "/api/uploads", INF_WEB_CALLER_OWNER, INF_HTTP_FORM_TYPE, handle_upload, 0,
     INF_WEB_UPLOAD_MAX_BYTES },
   { "GET", "/api/jobs", INF_WEB_CALLER_OWNER, NULL, handle_jobs },
   { "POST", "/api/jobs", INF_WEB_CALLER_OWNER, "application/x-infinity-job", handle_submit },

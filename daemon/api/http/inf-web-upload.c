@@ -7,7 +7,6 @@
 #include "libinfinity/spec/inf-job-script.h"
 #include "libinfinity/spec/inf-job-spec.h"
 
-#include <libsoup/soup.h>
 #include <stdio.h>
 #include <sys/stat.h>
 
@@ -30,10 +29,10 @@ inf_web_upload_free (InfWebUpload *upload)
 
 /* Saves @content under a name of our own, because @name is untrusted. The job spec validates it. */
 static gboolean
-add_input (const char *directory, int index, const char *name, GBytes *content,
+add_input (const char *directory, guint index, const char *name, GBytes *content,
            InfJobSpec *uploaded, GError **error)
 {
-  g_autofree char *path = g_strdup_printf ("%s/%d", directory, index);
+  g_autofree char *path = g_strdup_printf ("%s/%u", directory, index);
   gsize size_bytes;
   const char *data = g_bytes_get_data (content, &size_bytes);
 
@@ -69,37 +68,23 @@ find_script (InfJobSpec *spec, const char *directory, GError **error)
 }
 
 static InfJobSpec *
-read_parts (SoupMultipart *multipart, const char *directory, GError **error)
+read_parts (const GPtrArray *parts, const char *directory, GError **error)
 {
   g_autoptr (InfJobSpec) uploaded = inf_record_new (&inf_job_spec_type), spec = NULL;
   gboolean lists_inputs = FALSE;
 
-  if (soup_multipart_get_length (multipart) > INF_JOB_SPEC_MAX_INPUTS + 1)
+  if (parts->len > INF_JOB_SPEC_MAX_INPUTS + 1)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "a job can have at most %d input files",
                    INF_JOB_SPEC_MAX_INPUTS);
       return NULL;
     }
-  for (int i = 0; i < soup_multipart_get_length (multipart); i++)
+  for (guint i = 0; i < parts->len; i++)
     {
-      g_autoptr (GHashTable) parameters = NULL;
-      const char *field = NULL, *file_name = NULL;
-      SoupMessageHeaders *headers;
-      GBytes *content;
+      const InfHttpFormPart *part = parts->pdata[i];
+      g_autoptr (GBytes) content = g_bytes_new_static (part->content->data, part->content->len);
 
-      soup_multipart_get_part (multipart, i, &headers, &content);
-      /* libsoup computes a negative size for a part that ends with its headers. */
-      if (g_bytes_get_size (content) > INF_WEB_UPLOAD_MAX_BYTES)
-        {
-          g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "a form field has no body");
-          return NULL;
-        }
-      if (soup_message_headers_get_content_disposition (headers, NULL, &parameters))
-        {
-          field = g_hash_table_lookup (parameters, "name");
-          file_name = g_hash_table_lookup (parameters, "filename");
-        }
-      if (g_strcmp0 (field, "spec") == 0 && !spec)
+      if (g_strcmp0 (part->name, "spec") == 0 && !spec)
         {
           g_autoptr (JsonObject) object = inf_http_body_parse (content, error);
 
@@ -110,13 +95,13 @@ read_parts (SoupMultipart *multipart, const char *directory, GError **error)
             return NULL;
           lists_inputs = json_object_has_member (object, "inputs");
         }
-      else if (g_strcmp0 (field, "input") != 0 || !file_name)
+      else if (g_strcmp0 (part->name, "input") != 0 || !part->file_name)
         {
           g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
                                "expected one field 'spec', and files in fields named 'input'");
           return NULL;
         }
-      else if (!add_input (directory, i, file_name, content, uploaded, error))
+      else if (!add_input (directory, i, part->file_name, content, uploaded, error))
         return NULL;
     }
 
@@ -140,33 +125,28 @@ read_parts (SoupMultipart *multipart, const char *directory, GError **error)
 
 /**
  * inf_web_upload_read:
- * @content_type: the request's Content-Type header, which has the boundary between the parts
- * @body: untrusted; a job spec as JSON in the field "spec", and files in fields named "input"
+ * @parts: (element-type InfHttpFormPart) (nullable): a job spec as JSON in the field "spec", and
+ *   files in fields named "input"; %NULL if the request had no valid form
  * @error: #INF_ERROR_INVALID, or the error from saving a file
  *
- * Parses @body and saves its files. Blocks, and may be called from any thread.
+ * Saves the files in @parts. Blocks, and may be called from any thread.
  *
  * Returns: (transfer full) (nullable): the upload
  */
 InfWebUpload *
-inf_web_upload_read (const char *content_type, GBytes *body, GError **error)
+inf_web_upload_read (const GPtrArray *parts, GError **error)
 {
-  g_autoptr (SoupMessageHeaders) headers = soup_message_headers_new (SOUP_MESSAGE_HEADERS_REQUEST);
   g_autoptr (InfWebUpload) upload = g_new0 (InfWebUpload, 1);
 
-  soup_message_headers_append (headers, "Content-Type", content_type);
-  g_autoptr (SoupMultipart) multipart
-      = g_bytes_get_size (body) > 0 ? soup_multipart_new_from_message (headers, body) : NULL;
-  if (!multipart)
+  if (!parts)
     {
-      inf_error_set (error, INF_ERROR_INVALID,
-                     "the request body is not valid " INF_WEB_UPLOAD_TYPE);
+      inf_error_set (error, INF_ERROR_INVALID, "the request body is not valid " INF_HTTP_FORM_TYPE);
       return NULL;
     }
   upload->directory = g_dir_make_tmp ("infinity-upload-XXXXXX", error);
   if (!upload->directory)
     return NULL;
-  upload->spec = read_parts (multipart, upload->directory, error);
+  upload->spec = read_parts (parts, upload->directory, error);
   if (!upload->spec)
     return NULL;
   return g_steal_pointer (&upload);

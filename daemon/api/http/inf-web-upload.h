@@ -1,10 +1,10 @@
 #pragma once
 
+#include "daemon/api/http/inf-http-form.h"
 #include "libinfinity/spec/inf-job-spec.h"
 
 #include <gio/gio.h>
 
-#define INF_WEB_UPLOAD_TYPE "multipart/form-data"
 #define INF_WEB_UPLOAD_MAX_BYTES (64 * 1024 * 1024)
 
 /**
@@ -18,7 +18,7 @@ typedef struct
   char *directory;
 } InfWebUpload;
 
-InfWebUpload *inf_web_upload_read (const char *content_type, GBytes *body, GError **error);
+InfWebUpload *inf_web_upload_read (const GPtrArray *parts, GError **error);
 void inf_web_upload_free (InfWebUpload *upload);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfWebUpload, inf_web_upload_free)

@@ -12,7 +12,7 @@ packages=(systemd-sysv dbus-user-session libpam-systemd sudo kmod iproute2 iptab
   nfs-kernel-server openssh-server
   # Infinity's run-time dependencies
   bubblewrap openmpi-bin libarchive13 libglib2.0-0 libgmp10 libjson-glib-1.0-0 libseccomp2 libsodium23 libsqlite3-0 libzstd1
-  libcurl4 libedit2 libmicrohttpd12 libmnl0 libsoup-3.0-0 libssh-4 libssl3 libwayland-client0 libxcb-screensaver0)
+  glib-networking libcurl4 libedit2 libmicrohttpd12 libmnl0 libssh-4 libssl3 libwayland-client0 libxcb-screensaver0)
 
 # Adds "owner", an ordinary user with lingering enabled. vm-boot loads the boot scripts from outside
 # the image, so that changing them does not require a new image.
