@@ -1,4 +1,3 @@
-#include "discovery/files/swarm/inf-chunk-message.h"
 #include "discovery/gossip/message/inf-accusation.h"
 #include "discovery/gossip/message/inf-datagram-seal.h"
 #include "discovery/gossip/message/inf-heartbeat.h"
@@ -6,10 +5,9 @@
 #include "discovery/gossip/message/inf-peer-record.h"
 #include "discovery/identity/inf-invite.h"
 #include "discovery/link/mux/inf-link-frame.h"
-#include "discovery/registry/inf-registry-messages.h"
+#include "discovery/rpc/inf-rpc.h"
 #include "grid/chat/inf-chat-frame.h"
 #include "grid/lease/inf-spool-frame.h"
-#include "grid/runtime/folder/inf-folder-message.h"
 #include "tests/fuzz/fuzz-grid.h"
 
 #include <stdio.h>
@@ -164,8 +162,6 @@ describe_datagrams (void)
   g_autoptr (InfInvite) invite = NULL;
   g_autoptr (InfPeerRecord) record = NULL;
   g_autoptr (GArray) introductions = NULL;
-  g_autoptr (GPtrArray) found = NULL;
-  g_auto (GStrv) terms = NULL;
   g_auto (InfHello) hello = { 0 };
   g_auto (InfProbe) probe = { 0 };
   g_auto (InfDigest) digest = { 0 };
@@ -173,7 +169,6 @@ describe_datagrams (void)
   InfAccusation accusation;
   InfHeartbeat heartbeat;
   InfBuckets buckets;
-  gboolean has_more;
   guint64 number;
   gint64 age_us;
 
@@ -190,11 +185,6 @@ describe_datagrams (void)
   DESCRIBE ("kind 25", introductions = inf_introductions_decode (bytes), introductions->len);
   DESCRIBE ("kind 26", inf_membership_digest_decode (bytes, &number), number);
   DESCRIBE ("kind 28", inf_buckets_decode (bytes, &buckets), buckets.hashes[1]);
-  DESCRIBE ("kind 30", terms = inf_search_query_decode (bytes, &number), number);
-  DESCRIBE ("kind 31",
-            found = inf_search_response_decode (bytes, inf_keypair_get_peer_id (sender), &number,
-                                                &has_more),
-            found->len);
   DESCRIBE ("invite-token", invite = inf_invite_from_text (g_bytes_get_data (bytes, NULL), NULL),
             invite->expires_unix_us);
   DESCRIBE ("liveness-accusation",
@@ -221,21 +211,12 @@ describe_datagrams (void)
 static void
 describe_frames (void)
 {
-  guint8 head[INF_CHUNK_FRAME_BYTES];
+  guint8 head[MAX (INF_LINK_FRAME_HEADER_BYTES, INF_SPOOL_HEADER_BYTES)];
 
   inf_link_frame_write_header (&(InfLinkFrameHeader){ INF_LINK_FRAME_ACK, 2, 8 }, head);
   print_data ("frames", "link", head, INF_LINK_FRAME_HEADER_BYTES);
-  inf_chunk_frame_encode (&(InfChunkFrame){ INF_CHUNK_REQUEST, 2, 0 }, head);
-  print_data ("frames", "chunk", head, INF_CHUNK_FRAME_BYTES);
   inf_spool_frame_write_header (head, INF_SPOOL_EXIT, 4);
   print_data ("frames", "spool", head, INF_SPOOL_HEADER_BYTES);
-  print_data (
-      "frames", "folder hello",
-      &(InfFolderHello){ .version = INF_FOLDER_VERSION, .caching = INF_FOLDER_CACHES_READ_WRITE },
-      sizeof (InfFolderHello));
-  print_data ("frames", "folder recall", &(InfFolderRecall){ .node_id = 1, .handle_id = 2 },
-              sizeof (InfFolderRecall));
-  PRINT ("frames", "folder FUSE", "7.%d", INF_FOLDER_FUSE_MINOR);
 }
 
 int

@@ -7,41 +7,24 @@ import base64
 import json
 import lzma
 import os
-import re
 import subprocess
 import sys
 import time
 
-from upgrade_grid import BUILD, HERE, HOME, STATE_DIR, SUBMIT, UpgradeGrid, describe_messages, poll
+from upgrade_grid import BUILD, HERE, HOME, STATE_DIR, SUBMIT, UpgradeGrid, describe_messages, poll, select_stable
 from array_grid import expect
 from lab_grid import preload
 
 RELEASES = sorted((HERE / "releases").iterdir(), key=lambda path: [*map(int, path.name.split("."))])
 THIS, NEXT = "daemon/infinityd", "tests/upgrade/next-release"
 EXIT_NO_RESTART = 3
-# Before 1.0, the job and chat protocols may change between releases. Records that are also saved
-# may not.
-UNSTABLE = re.compile(r"""method\ (chat|checkpoint|host|job|lease|net|slots)\..*
-    | chat\ (?!entry$|message$).* | lease\ (?!prepare\ request$).* | slot\ .*
-    | job\ (heartbeat|network\ header|reference) | checkpoint\ offer | (direct\ socket|pack)\ request
-    | transfer\ progress""", re.VERBOSE)
-# The messages of removed features. A node refuses the methods and channels that carried them.
-REMOVED = {"guest file request", "method dht.bench", "DHT benchmark request", "DHT benchmark result"}
 # inf-decode.c converts these, which saved_state() checks.
-REMOVED |= {"job record", "job run", "batch", "saved job", "stored job", "saved run", "saved delivery", "job ending",
-            "job notices"}
-# The journal of an unfinished array, which ends at the upgrade.
-REMOVED |= {"merge"}
+CONVERTED = {"job record", "job run", "batch", "saved job", "stored job", "saved run", "saved delivery", "job ending",
+             "job notices"}
 # Their successors, which the next release records.
 UNRELEASED = {"job state", "run state"}
-REMOVED_FRAMES = "object", "object hole"
-# The recorded remote reply has no settings, so it shows the defaults.
-NEW_DEFAULTS = {".settings.mains-only": "true", ".settings.inhibit-suspend": "true",
-                ".settings.when-paused": "'suspend'"}
-
-
-def select_stable(messages):
-    return {name: fields for name, fields in messages.items() if not UNSTABLE.fullmatch(name) and name not in REMOVED}
+# The journal of an unfinished array, which ends at the upgrade.
+REMOVED = {"merge"}
 
 
 def split_findings(recorded):
@@ -55,19 +38,19 @@ def split_findings(recorded):
 def recorded_messages():
     known, current = set(UNRELEASED), set()
     for release in RELEASES:
-        recorded = json.loads((release / "messages.json").read_bytes())
-        recorded["remote reply"].update(NEW_DEFAULTS)
+        recorded = select_stable(json.loads((release / "messages.json").read_bytes()))
         if "job findings" not in recorded:
             split_findings(recorded)
-        for frame in REMOVED_FRAMES:
-            recorded["frames"].pop(frame, None)
+        if release.name == "0.9.0":
+            del recorded["invite-token"]
+        recorded["frames"] = {name: recorded["frames"][name] for name in ("link", "spool")}
         found = describe_messages({name: base64.b64decode(fields.pop("bytes"))
                                    for name, fields in recorded.items() if "bytes" in fields})
-        for name, fields in select_stable(recorded).items():
-            assert fields.items() <= found.get(name, {}).items(), \
-                f"'{name}' of {release.name} was {fields}, and is now {found.get(name)}"
+        for name in recorded.keys() - CONVERTED - REMOVED:
+            assert recorded[name].items() <= found.get(name, {}).items(), \
+                f"'{name}' of {release.name} was {recorded[name]}, and is now {found.get(name)}"
         known.update(recorded)
-        current.update(select_stable(found))
+        current.update(found)
     assert current <= known, f"run 'ninja -C build record-release' to record {current - known}"
 
 

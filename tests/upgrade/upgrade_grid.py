@@ -19,11 +19,19 @@ from lab_grid import HOME, Lab, run
 JOB = "--quiet --no-software --time-limit 10m --memory 256M"
 # Jobs save the submitter's environment, which must not be this machine's.
 SUBMIT = f'env -i HOME={HOME} INFINITY_HOME={STATE_DIR} "$0" submit {JOB}'
+# Only stored and signed data, the handshake and gossip must work between releases. These are none of them.
+TRANSIENT = re.compile(r"""method\ (?!gossip$).* | (?!lease\ prepare\ request$).*\ (request|reply|offer)
+    | chat\ (?!entry$|message$|profile$).* | DHT\ (?!item$).* | lease\ (?!prepare\ request$).* | (registry|slot)\ .*
+    | job\ (heartbeat|network\ header|reference) | kind\ 3[01] | object\ id | transfer\ progress""", re.VERBOSE)
+
+
+def select_stable(messages):
+    return {name: fields for name, fields in messages.items() if not TRANSIENT.fullmatch(name)}
 
 
 def describe_messages(messages):
-    """Decodes a dictionary of names and bytes. Returns the fields by message, and adds generated
-    samples of the missing messages to the dictionary."""
+    """Decodes a dictionary of names and bytes. Returns the fields of each stable message, and adds
+    generated samples of the missing messages to the dictionary."""
     program = str(BUILD / "tests/upgrade/describe-messages")
     source = "".join(path.read_text(encoding="utf-8")
                      for folder in ("daemon", "discovery", "grid", "libinfinity", "results")
@@ -44,7 +52,7 @@ def describe_messages(messages):
             name, field, value = line.split("\t")
             described[name][field] = value
         messages.update({path.name: path.read_bytes() for path in pathlib.Path(folder).iterdir()})
-    return dict(described)
+    return select_stable(described)
 
 
 class UpgradeGrid(Lab):
