@@ -1,17 +1,14 @@
 #include "common/inf-protocols.h"
 
-/* The protocol versions that this release supports. Increment a protocol's newest version for an
- * incompatible change. Increment its oldest version when support for that version is removed. */
-static const InfProtocols own = {
-  .oldest = { [INF_PROTOCOL_LINKS] = 1,
-              [INF_PROTOCOL_JOBS] = 5,
-              [INF_PROTOCOL_FILES] = 2,
-              [INF_PROTOCOL_CHAT] = 2 },
-  .newest = { [INF_PROTOCOL_LINKS] = 1,
-              [INF_PROTOCOL_JOBS] = 5,
-              [INF_PROTOCOL_FILES] = 2,
-              [INF_PROTOCOL_CHAT] = 2 },
-};
+#include <string.h>
+
+/* Increment a protocol's version for an incompatible change. */
+static const InfProtocols own = { {
+    [INF_PROTOCOL_LINKS] = 1,
+    [INF_PROTOCOL_JOBS] = 5,
+    [INF_PROTOCOL_FILES] = 2,
+    [INF_PROTOCOL_CHAT] = 2,
+} };
 
 /**
  * inf_protocols_get_own:
@@ -28,29 +25,26 @@ inf_protocols_get_own (void)
  * inf_protocols_compare:
  * @theirs: the versions that another node supports
  *
- * Returns: 0 if there is a common version of @protocol, -1 if the other node is too old, or 1 if
+ * Returns: 0 if both have the same version of @protocol, -1 if the other node is too old, or 1 if
  *   this node is
  */
 int
 inf_protocols_compare (const InfProtocols *theirs, InfProtocolKind protocol)
 {
-  if (theirs->newest[protocol] < own.oldest[protocol])
-    return -1;
-  return theirs->oldest[protocol] > own.newest[protocol] ? 1 : 0;
+  int difference = theirs->versions[protocol] - own.versions[protocol];
+
+  return CLAMP (difference, -1, 1);
 }
 
 /**
  * inf_protocols_to_bytes:
- * @ret_bytes: (out): the wire format: the oldest and newest version of each protocol
+ * @ret_bytes: (out): the wire format: the version of each protocol, twice
  */
 void
 inf_protocols_to_bytes (const InfProtocols *protocols, guint8 ret_bytes[INF_PROTOCOLS_SIZE_BYTES])
 {
   for (guint i = 0; i < INF_N_PROTOCOLS; i++)
-    {
-      ret_bytes[2 * i] = protocols->oldest[i];
-      ret_bytes[2 * i + 1] = protocols->newest[i];
-    }
+    memset (&ret_bytes[2 * i], protocols->versions[i], 2);
 }
 
 /**
@@ -65,9 +59,5 @@ void
 inf_protocols_from_bytes (const guint8 *bytes, gsize size_bytes, InfProtocols *ret_protocols)
 {
   for (guint i = 0; i < INF_N_PROTOCOLS; i++)
-    {
-      gboolean is_named = size_bytes >= 2 * (i + 1);
-      ret_protocols->oldest[i] = is_named ? bytes[2 * i] : 1;
-      ret_protocols->newest[i] = is_named ? bytes[2 * i + 1] : 1;
-    }
+    ret_protocols->versions[i] = 2 * i + 1 < size_bytes ? bytes[2 * i + 1] : 1;
 }

@@ -9,7 +9,7 @@
  * @INF_PROTOCOL_FILES: object transfer
  * @INF_PROTOCOL_CHAT: rooms and direct messages
  *
- * The protocols for which two nodes need a common version. Gossip is not versioned, because all
+ * The protocols for which two nodes need the same version. Gossip is not versioned, because all
  * members receive it, so it may only be extended.
  */
 typedef enum
@@ -23,15 +23,9 @@ typedef enum
 #define INF_N_PROTOCOLS (INF_PROTOCOL_CHAT + 1)
 #define INF_PROTOCOLS_SIZE_BYTES (2 * INF_N_PROTOCOLS)
 
-/**
- * InfProtocols:
- * @oldest: the oldest supported version of each #InfProtocolKind
- * @newest: the newest supported version; all versions in between are supported too
- */
 typedef struct
 {
-  guint8 oldest[INF_N_PROTOCOLS];
-  guint8 newest[INF_N_PROTOCOLS];
+  guint8 versions[INF_N_PROTOCOLS]; /* by InfProtocolKind */
 } InfProtocols;
 
 const InfProtocols *inf_protocols_get_own (void);

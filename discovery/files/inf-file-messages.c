@@ -164,8 +164,5 @@ inf_file_request_open_finish (InfLinks *links, GAsyncResult *result, GError **er
 
   if (error && g_error_matches (*error, INF_ERROR, INF_ERROR_TOO_LARGE))
     (*error)->code = INF_ERROR_REFUSED;
-  /* Release 0.9.0 has no error code for this, so only its text is replaced. */
-  if (error && *error && strstr ((*error)->message, "does not support service"))
-    inf_set_string (&(*error)->message, g_strdup ("that node runs another release of Infinity"));
   return channel;
 }

@@ -16,8 +16,6 @@
 #define CHECK_SIZE_BYTES 4
 #define MAX_SIZE_BYTES 1024
 #define MAX_ADDRESS_LENGTH 96
-/* Tokens of release 0.9.0 end before the issuer's name. */
-#define UNNAMED_SIGNATURE "(aysayasayx)"
 
 static gboolean
 is_valid_address (const char *address)
@@ -97,23 +95,15 @@ inf_invite_encode (const InfInvite *invite)
   return inf_wire_encode (INF_KIND_INVITE, inf_record_to_variant (&invite_type, invite));
 }
 
-static InfInvite *
-decode_as (GBytes *envelope, const char *signature)
-{
-  g_autoptr (GVariant) body = inf_wire_decode (envelope, INF_KIND_INVITE,
-                                               G_VARIANT_TYPE (signature), MAX_SIZE_BYTES, NULL);
-
-  return body ? inf_record_from_variant (&invite_type, body, NULL) : NULL;
-}
-
 /* Returns: (transfer full) (nullable): the invite in the untrusted @envelope */
 InfInvite *
 inf_invite_decode (GBytes *envelope)
 {
   g_autofree char *signature = inf_record_dup_signature (&invite_type);
-  InfInvite *invite = decode_as (envelope, signature);
+  g_autoptr (GVariant) body = inf_wire_decode (envelope, INF_KIND_INVITE,
+                                               G_VARIANT_TYPE (signature), MAX_SIZE_BYTES, NULL);
 
-  return invite ? invite : decode_as (envelope, UNNAMED_SIGNATURE);
+  return body ? inf_record_from_variant (&invite_type, body, NULL) : NULL;
 }
 
 /**

@@ -89,7 +89,6 @@ typedef struct
   guint n_pending;
   InfAccountSum sums[N_ACCOUNTANTS];
   guint n_sums;
-  gboolean has_old_accountant;
 } Inquiry;
 
 static void
@@ -340,7 +339,7 @@ conclude (Inquiry *inquiry)
     }
   if (account->fallback_us == 0 || is_overdue)
     account->fallback_us = now_us + FALLBACK_DELAY_US;
-  if (inquiry->has_old_accountant || is_overdue)
+  if (is_overdue)
     read_account (inquiry->reader, &inquiry->payer, &waiter);
   else
     waiter.func (NULL, waiter.user_data);
@@ -351,11 +350,9 @@ on_sum (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   Inquiry *inquiry = user_data;
   g_autoptr (InfAccountSum) sum = NULL;
-  g_autoptr (GError) error = NULL;
 
-  if (inf_rpc_call_finish (result, &sum, &error))
+  if (inf_rpc_call_finish (result, &sum, NULL))
     inquiry->sums[inquiry->n_sums++] = *sum;
-  inquiry->has_old_accountant |= g_error_matches (error, INF_ERROR, INF_ERROR_NOT_FOUND);
   inquiry->n_pending--;
   if (inquiry->waiter.func && is_decided (inquiry))
     conclude (inquiry);

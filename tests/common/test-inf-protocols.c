@@ -10,7 +10,7 @@ test_round_trip (void)
   inf_protocols_from_bytes (bytes, sizeof bytes, &read);
   for (guint i = 0; i < INF_N_PROTOCOLS; i++)
     {
-      g_assert_cmpuint (read.newest[i], ==, inf_protocols_get_own ()->newest[i]);
+      g_assert_cmpuint (read.versions[i], ==, inf_protocols_get_own ()->versions[i]);
       g_assert_cmpint (inf_protocols_compare (&read, i), ==, 0);
     }
 }
@@ -18,15 +18,14 @@ test_round_trip (void)
 static void
 test_missing_protocol_defaults_to_version_1 (void)
 {
-  const guint8 links_only[] = { 2, 3 };
+  const guint8 links_only[] = { 3, 3 };
   InfProtocols read;
 
   inf_protocols_from_bytes (links_only, sizeof links_only, &read);
-  g_assert_cmpuint (read.oldest[INF_PROTOCOL_LINKS], ==, 2);
-  g_assert_cmpuint (read.newest[INF_PROTOCOL_LINKS], ==, 3);
-  g_assert_cmpuint (read.newest[INF_PROTOCOL_JOBS], ==, 1);
+  g_assert_cmpuint (read.versions[INF_PROTOCOL_LINKS], ==, 3);
+  g_assert_cmpuint (read.versions[INF_PROTOCOL_JOBS], ==, 1);
   inf_protocols_from_bytes (NULL, 0, &read);
-  g_assert_cmpuint (read.newest[INF_PROTOCOL_LINKS], ==, 1);
+  g_assert_cmpuint (read.versions[INF_PROTOCOL_LINKS], ==, 1);
 }
 
 static void
@@ -45,24 +44,31 @@ test_reports_which_side_is_too_old (void)
 {
   InfProtocols theirs = *inf_protocols_get_own ();
 
-  theirs.newest[INF_PROTOCOL_JOBS]++;
-  g_assert_cmpint (inf_protocols_compare (&theirs, INF_PROTOCOL_JOBS), ==, 0);
-  theirs.oldest[INF_PROTOCOL_JOBS] = theirs.newest[INF_PROTOCOL_JOBS];
+  theirs.versions[INF_PROTOCOL_JOBS]++;
   g_assert_cmpint (inf_protocols_compare (&theirs, INF_PROTOCOL_JOBS), >, 0);
-  theirs.oldest[INF_PROTOCOL_JOBS] = theirs.newest[INF_PROTOCOL_JOBS] = 0;
+  theirs.versions[INF_PROTOCOL_JOBS] = 0;
   g_assert_cmpint (inf_protocols_compare (&theirs, INF_PROTOCOL_JOBS), <, 0);
 }
 
-/* Its hosts report links and the files of failed tasks in another way. */
+/* 0.12.0 reads each pair of bytes as a range, and upgrades if the range is above its own. */
 static void
-test_runs_no_jobs_with_0_11 (void)
+test_old_node_is_told_to_upgrade (void)
 {
-  const guint8 advertised[] = { 1, 1, 3, 3, 2, 2, 2, 2 };
+  const guint8 of_0_12[] = { 1, 1, 4, 4, 2, 2, 2, 2 };
+  guint8 sent[INF_PROTOCOLS_SIZE_BYTES];
   InfProtocols theirs;
 
-  inf_protocols_from_bytes (advertised, sizeof advertised, &theirs);
+  inf_protocols_from_bytes (of_0_12, sizeof of_0_12, &theirs);
   g_assert_cmpint (inf_protocols_compare (&theirs, INF_PROTOCOL_LINKS), ==, 0);
-  g_assert_cmpint (inf_protocols_compare (&theirs, INF_PROTOCOL_JOBS), <, 0);
+  g_assert_cmpint (inf_protocols_compare (&theirs, INF_PROTOCOL_JOBS), ==, -1);
+
+  inf_protocols_to_bytes (inf_protocols_get_own (), sent);
+  for (guint i = 0; i < INF_N_PROTOCOLS; i++)
+    {
+      g_assert_cmpuint (sent[2 * i], ==, inf_protocols_get_own ()->versions[i]);
+      g_assert_cmpuint (sent[2 * i + 1], ==, sent[2 * i]);
+    }
+  g_assert_cmpuint (sent[2 * INF_PROTOCOL_JOBS], >, of_0_12[2 * INF_PROTOCOL_JOBS + 1]);
 }
 
 int
@@ -74,6 +80,6 @@ main (int argc, char **argv)
                    test_missing_protocol_defaults_to_version_1);
   g_test_add_func ("/protocols/ignores-unknown-protocols", test_ignores_unknown_protocols);
   g_test_add_func ("/protocols/reports-which-side-is-too-old", test_reports_which_side_is_too_old);
-  g_test_add_func ("/protocols/runs-no-jobs-with-0-11", test_runs_no_jobs_with_0_11);
+  g_test_add_func ("/protocols/old-node-is-told-to-upgrade", test_old_node_is_told_to_upgrade);
   return g_test_run ();
 }

@@ -109,8 +109,7 @@ pause_hosting (InfNode *node, gboolean is_remote, const char *until, guint secon
                             : inf_node_get_settings (node)->when_paused == INF_PAUSE_STOP;
   gint64 until_unix_us = 0;
 
-  /* Administrators of release 0.10.0 send "finish". */
-  if (*running && !stops && !g_str_equal (running, "finish"))
+  if (*running && !stops)
     return inf_error_set (error, INF_ERROR_INVALID,
                           "invalid action '%s' for running jobs; use 'stop' or none", running);
   return read_until (until, seconds, &until_unix_us, error)

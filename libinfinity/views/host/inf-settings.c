@@ -230,24 +230,6 @@ static const char *const admissions[] = { "all", "listed", NULL };
 static const char *const pause_actions[] = { "suspend", "stop", NULL };
 
 static GVariant *
-pack_pause_action (const InfField *field, gconstpointer member)
-{
-  return inf_field_enum.pack (field, member);
-}
-
-/* Nodes of release 0.10.0 report "finish" to their administrators. */
-static gboolean
-unpack_pause_action (const InfField *field, gpointer member, GVariant *value, GError **error)
-{
-  if (!g_str_equal (g_variant_get_string (value, NULL), "finish"))
-    return inf_field_enum.unpack (field, member, value, error);
-  *(InfPauseAction *)member = INF_PAUSE_SUSPEND;
-  return TRUE;
-}
-
-static const InfFieldType pause_action_type = { "s", pack_pause_action, unpack_pause_action };
-
-static GVariant *
 parse_pause_action (const char *text, GError **error)
 {
   if (g_strv_contains (pause_actions, text))
@@ -357,10 +339,8 @@ static const InfField fields[] = {
     .max = INF_SETTINGS_MAX_ALLOWED, .key = "host/allowed", .option = "allow",
     .placeholder = "NAME,…", .parse_option = inf_option_parse_list, .label = "Allowed submitters",
     .help = "Allowed submitters by name or id; saved as full ids" },
-  { "when-paused",
-    INF_MEMBER (InfSettings, when_paused, pause_action_type,
-                INF_IS (InfSettings, when_paused, guint)),
-    .names = pause_actions, .parse_option = parse_pause_action, .key = "rules/pause-stops",
+  { "when-paused", INF_ENUM (InfSettings, when_paused, pause_actions),
+    .parse_option = parse_pause_action, .key = "rules/pause-stops",
     .parse_key = parse_pause_stops_key, .format_key = format_pause_stops_key,
     .option = "when-paused", .label = "Jobs when paused",
     .help = "Suspend or stop running jobs when hosting pauses" },

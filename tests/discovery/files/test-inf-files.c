@@ -534,19 +534,6 @@ test_each_object_needs_a_grant (Fixture *fixture, gconstpointer data)
   inf_store_pins_abandon (pins);
 }
 
-/* Like a node of 0.9.0, the sender has no service for packs. */
-static void
-test_old_release_refuses (Fixture *fixture, gconstpointer data)
-{
-  InfObjectId id = id_of ("apples");
-  g_autoptr (GAsyncResult) result = NULL;
-  g_autoptr (GError) error = NULL;
-
-  begin (fixture, &id, 6, NULL, &result);
-  g_assert_false (end (fixture, &result, &error));
-  g_assert_nonnull (strstr (error->message, "another release"));
-}
-
 static void
 test_many_fetches_take_turns (Fixture *fixture, gconstpointer data)
 {
@@ -654,7 +641,6 @@ main (int argc, char **argv)
     { "fetch-after-cancel-restarts", test_fetch_after_cancel_restarts },
     { "disconnects-sender-of-padding", test_disconnects_sender_of_padding },
     { "each-object-needs-a-grant", test_each_object_needs_a_grant },
-    { "old-release-refuses", test_old_release_refuses },
     { "many-fetches-take-turns", test_many_fetches_take_turns },
     { "stalled-pack-times-out", test_stalled_pack_times_out },
     { "replaces-slow-source", test_replaces_slow_source },
