@@ -107,19 +107,8 @@ fetch_page (InfDBusJobs1 *jobs, const Listing *listing, guint offset, guint32 *r
                                                       ROWS_PER_PAGE, ret_total, ret_rows, NULL,
                                                       error);
   if (listing->keys)
-    {
-      g_autoptr (GError) failure = NULL;
-
-      if (inf_dbus_jobs1_call_list_fields_sync (jobs, listing->filter, offset, ROWS_PER_PAGE,
-                                                listing->keys, ret_total, ret_rows, NULL, &failure))
-        return TRUE;
-      /* After an upgrade, the previous infinityd runs until its jobs have finished. */
-      if (!g_error_matches (failure, G_DBUS_ERROR, G_DBUS_ERROR_UNKNOWN_METHOD))
-        {
-          g_propagate_error (error, g_steal_pointer (&failure));
-          return FALSE;
-        }
-    }
+    return inf_dbus_jobs1_call_list_fields_sync (jobs, listing->filter, offset, ROWS_PER_PAGE,
+                                                 listing->keys, ret_total, ret_rows, NULL, error);
   return inf_dbus_jobs1_call_list_range_sync (jobs, listing->filter, offset, ROWS_PER_PAGE,
                                               ret_total, ret_rows, NULL, error);
 }

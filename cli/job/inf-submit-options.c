@@ -35,7 +35,7 @@ const GOptionEntry inf_job_option_entries[] = {
     "Retry with all files that the stopped attempt left", NULL },
   { "no-requeue", 0, 0, G_OPTION_ARG_NONE, &inf_job_options.never_requeues,
     "Don't retry after a host or network failure", NULL },
-  { "output", 'o', 0, G_OPTION_ARG_STRING_ARRAY, &inf_job_options.output_files,
+  { "output", 'o', 0, G_OPTION_ARG_STRING, &inf_job_options.output_file,
     "Write a job script's output to FILE, as in Slurm (default: slurm-%j.out)", "FILE" },
   { "error", 'e', 0, G_OPTION_ARG_STRING, &inf_job_options.error_file,
     "Write a job script's standard error to FILE (default: its output file)", "FILE" },
@@ -149,31 +149,6 @@ apply_limits (const InfJobOptions *options, InfJobSpec *spec, GError **error)
          || inf_quantity_parse_slurm_memory (options->slurm_memory, &spec->memory_bytes, error);
 }
 
-static gboolean
-refuse_as_filter (const char *reason, const char *pattern, GError **error)
-{
-  g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
-               "--output names the log of a job script, %s; to select the files that are copied "
-               "back, write --retrieve '%s'",
-               reason, pattern);
-  return FALSE;
-}
-
-/* Earlier versions used --output for what is now --retrieve. Such a command line must not turn one
- * of the job's results into its log. */
-static gboolean
-apply_output (char **files, InfJobSpec *spec, GError **error)
-{
-  if (!files)
-    return TRUE;
-  if (strpbrk (files[0], "*?"))
-    return refuse_as_filter ("and takes no wildcards", files[0], error);
-  if (files[1])
-    return refuse_as_filter ("which has only one", files[0], error);
-  inf_set_string (&spec->output_file, g_strdup (files[0]));
-  return TRUE;
-}
-
 /* @values: (nullable): those of --gpus, and of the options that mean the same */
 static gboolean
 apply_gpus (char **values, InfJobSpec *spec, GError **error)
@@ -212,7 +187,9 @@ apply_script_options (const InfJobOptions *options, InfJobSpec *spec, GError **e
     inf_set_string (&spec->error_file, g_strdup (options->error_file));
   if (options->script_dir)
     inf_set_string (&spec->script_dir, g_strdup (options->script_dir));
-  return apply_output (options->output_files, spec, error);
+  if (options->output_file)
+    inf_set_string (&spec->output_file, g_strdup (options->output_file));
+  return TRUE;
 }
 
 static gboolean
@@ -244,24 +221,23 @@ overwrites_data (const InfJobSpec *spec, const char *written)
 static gboolean
 check_output (const InfJobSpec *spec, const char *written, GError **error)
 {
-  if (spec->is_script && !overwrites_data (spec, written))
-    return TRUE;
-  if (spec->is_script)
-    return refuse_as_filter ("and would overwrite an existing file", written, error);
-  if (strchr (written, '%'))
+  if (!spec->is_script)
     return refuse_without_script (
         "--output", "to make a script one, add a line such as '#SBATCH --ntasks=1'", error);
-  /* If the shell has expanded a pattern, its second match is in the program's place. */
-  g_autofree char *program = g_filename_display_basename (spec->program);
-  g_autofree char *reason = g_strdup_printf ("but the program '%s' is not one", program);
-  return refuse_as_filter (reason, written, error);
+  if (!overwrites_data (spec, written))
+    return TRUE;
+  g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
+               "--output would overwrite an existing file with the script's log; "
+               "remove '%s', or choose another name",
+               written);
+  return FALSE;
 }
 
 /* Checks the options for job scripts, once it is known whether @spec has one. */
 gboolean
 inf_job_options_check_script (const InfJobOptions *options, const InfJobSpec *spec, GError **error)
 {
-  if (options->output_files && !check_output (spec, options->output_files[0], error))
+  if (options->output_file && !check_output (spec, options->output_file, error))
     return FALSE;
   if (spec->is_script)
     return TRUE;

@@ -21,7 +21,7 @@ typedef struct
   char **gpus;
 
   /* The options of sbatch that only a job script can have. */
-  char **output_files;
+  char *output_file;
   char *error_file;
   char *script_dir;
   char *signal;

@@ -359,11 +359,9 @@ parse_words (InfRecordOptions *options, InfJobSpec *wanted, char **words, GError
 {
   g_autoptr (GOptionContext) context = g_option_context_new (NULL);
   g_auto (GStrv) argv = make_argv (words);
-  g_autofree char *output = NULL;
   g_autofree char *gpus = NULL;
   const GOptionEntry misplaced[] = {
     { "gpus", 'G', 0, G_OPTION_ARG_FILENAME, &gpus },
-    { "output", 'o', 0, G_OPTION_ARG_FILENAME, &output },
     G_OPTION_ENTRY_NULL,
   };
 
@@ -372,10 +370,6 @@ parse_words (InfRecordOptions *options, InfJobSpec *wanted, char **words, GError
   g_option_context_add_main_entries (context, misplaced, NULL);
   if (!g_option_context_parse_strv (context, &argv, error))
     return FALSE;
-  if (output)
-    return inf_error_set (error, INF_ERROR_INVALID,
-                          "to select the files that are copied back, write --retrieve; to name the "
-                          "script's log, write '#SBATCH --output'");
   if (gpus && !inf_job_gpus_parse (wanted, gpus, error))
     return FALSE;
   if (wanted->ignores_gpus)

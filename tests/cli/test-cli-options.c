@@ -133,7 +133,6 @@ test_refused (Fixture *fixture, gconstpointer command)
   static const char *const cases[][2] = {
     { "-m 2000", "write 2000M" },
     { "--mem=0", "give a size" },
-    { "-o result.txt", "write --retrieve 'result.txt'" },
     { "-o logs/%j.out", "add a line such as '#SBATCH" },
     { "-e log", "--error needs a job script" },
     { "--signal=USR3", "invalid signal" },

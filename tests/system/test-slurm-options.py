@@ -36,12 +36,9 @@ def logs(grid):
     grid.type(f"infinity job wait {job}; test -e a.txt; test ! -e b.dat; test ! -e unused")
     expect((grid.read(f"logs/{job}.out"), grid.read("err")), ("out\n", "err\n"))
     assert grid.query(f"job show {job}")["steps"]
-    for arguments in "-o '*.txt' job.sh", "-o a.txt -o b.dat job.sh", "--output a.txt /bin/true":
-        expect_refusal(grid, f"{RUN} {arguments}", "write --retrieve '")
     grid.type("echo 1 >a.csv; echo 1 >logs/c.csv")
     for arguments in "-o *.csv job.sh", "-D logs -o c.csv job.sh":
         expect_refusal(grid, f"{RUN} {arguments}", "would overwrite an existing file")
-    expect_refusal(grid, f"echo 2 >b.csv; {SUBMIT} -o *.csv job.sh", "the program 'b.csv' is not one", status=2)
     for folder in "logs", "new/":
         expect_refusal(grid, f"{RUN} -o {folder} job.sh", "is a directory")
 

@@ -247,7 +247,6 @@ test_refusals (void)
     { "#SBATCH -D ..", "", "job.sh: --chdir: the job does not get *" },
     { "#SBATCH --signal=B:FROB", "", "job.sh:2: --signal: *" },
     { "#SBATCH --gres=tmp:1G", "'ignore-gpus': <true>", "job.sh:2: --gres: *whole GPU" },
-    { "#INFINITY -o '*.txt'", "", "job.sh:2: *--retrieve*" },
     { "#SBATCH -N 2 -n 9 --ntasks-per-node 4", "", "job.sh: 9 tasks need 3 nodes*" },
     { "#INFINITY --frob", "", "job.sh:2: *--frob*" },
     { "#INFINITY --retries 9999", "", "job.sh:2: --retries *" },
