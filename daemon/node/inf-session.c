@@ -298,6 +298,16 @@ on_jobs_stopped (GObject *source, GAsyncResult *result, gpointer task)
     on_host_stopped (NULL, NULL, task);
 }
 
+/* Returns the counterpart of a host's @cause for this node's own jobs. */
+static InfCauseCode
+get_cause_for_jobs (InfCauseCode cause)
+{
+  if (cause == INF_CAUSE_HOST_DISCONNECTED)
+    return INF_CAUSE_SUBMITTER_DISCONNECTED;
+  return cause == INF_CAUSE_HOST_IS_COPY ? INF_CAUSE_SUBMITTER_IS_COPY
+                                         : INF_CAUSE_SUBMITTER_SHUTTING_DOWN;
+}
+
 /**
  * inf_session_stop_async:
  * @cause: why this node stops, for the submitters of its leases
@@ -312,15 +322,13 @@ inf_session_stop_async (InfSession *session, InfCauseCode cause, guint timeout_m
                         gboolean is_leaving_grid, GAsyncReadyCallback callback, gpointer user_data)
 {
   GTask *task = g_task_new (session, NULL, callback, user_data);
-  g_autofree char *reason
-      = g_strconcat ("the submitter's node ", inf_cause_code_get_text (cause) + 9, NULL) /* TODO */;
   const Stop stop = { cause, timeout_ms, is_leaving_grid };
 
   g_task_set_task_data (task, g_memdup2 (&stop, sizeof stop), g_free);
   inf_capacity_set_draining (session->capacity, TRUE);
   if (is_leaving_grid)
     inf_capacity_withdraw (session->capacity);
-  inf_queue_shutdown_async (session->jobs, reason, on_jobs_stopped, task);
+  inf_queue_shutdown_async (session->jobs, get_cause_for_jobs (cause), on_jobs_stopped, task);
 }
 
 /**
@@ -341,8 +349,7 @@ inf_session_stop_clone_async (InfSession *session, GAsyncReadyCallback callback,
     {
       g_autoptr (InfJob) job = inf_job_queue_read (session->jobs, rows, i);
       if (job)
-        inf_job_queue_cancel_async (session->jobs, job, "this node is a copy of another node", NULL,
-                                    NULL);
+        inf_job_queue_cancel_async (session->jobs, job, INF_CAUSE_SUBMITTER_IS_COPY, NULL, NULL);
     }
   inf_session_stop_async (session, INF_CAUSE_HOST_IS_COPY, 0, FALSE, callback, user_data);
 }

@@ -600,7 +600,7 @@ inf_host_lease_submitter_gone (InfHostLease *lease)
 {
   if (lease->machine.phase < INF_LEASE_PHASE_STOPPED
       && !inf_meter_host_is_started (lease->parts.meter))
-    inf_host_lease_end_async (lease, "the submitter is no longer in the grid", NULL, NULL);
+    inf_host_lease_end_async (lease, &(InfCause){ INF_CAUSE_SUBMITTER_GONE }, NULL, NULL);
 }
 
 gboolean
@@ -857,12 +857,10 @@ void
 inf_host_lease_preempt (InfHostLease *lease)
 {
   if (lease->machine.suspension.is_frozen)
-    inf_host_lease_withdraw_async (
-        lease, "the job was waiting for another host, and another job needs this one",
-        INF_HOST_POLICY_NOTICE_S, NULL, NULL);
+    inf_host_lease_withdraw_async (lease, INF_CAUSE_PREEMPTED_WHILE_WAITING,
+                                   INF_HOST_POLICY_NOTICE_S, NULL, NULL);
   else if (inf_host_lease_get_state (lease) < INF_HOST_LEASE_RUNNING)
-    inf_host_lease_end_async (
-        lease, "the job took too long to start, and another job needs the host", NULL, NULL);
+    inf_host_lease_end_async (lease, &(InfCause){ INF_CAUSE_PREEMPTED_WHILE_STARTING }, NULL, NULL);
 }
 
 /* Ends and closes the lease, which deletes its files. Its disk usage counts as 0 at once. */

@@ -118,12 +118,12 @@ inf_job_dependencies_is_held (InfActiveJob *active)
 }
 
 static void
-report (InfActiveJob *active, InfCauseCode code, const char *other, const char *detail)
+report (InfActiveJob *active, InfCauseCode code, const char *other, InfCause *because)
 {
-  const InfCause cause = { code, .other = other, .detail = detail };
+  const InfCause cause = { code, .other = other, .because = because };
 
   inf_job_driver_handle (active->driver,
-                         &(InfJobEvent){ INF_JOB_EVENT_DEPENDENCY, .problem.cause = &cause });
+                         &(InfJobEvent){ INF_JOB_EVENT_DEPENDENCY, .obstacle.cause = &cause });
 }
 
 /* Returns whether @spec waits for the job @id with `afterok`. */
@@ -145,9 +145,9 @@ format_export (const InfJob *job, const char *folder)
   return g_strdup_printf ("infinity results %s --to %s", job->name, quoted);
 }
 
-/* Returns: (transfer full): how to deliver the @pending outputs of @earlier */
+/* Returns: (transfer full): the command that delivers the @pending outputs of @earlier */
 static char *
-describe_pending (const InfJob *earlier, char **pending)
+format_delivery (const InfJob *earlier, char **pending)
 {
   g_autofree char *export = format_export (earlier, earlier->spec->to ?: "DIR");
   g_autoptr (GString) names = g_string_new (" --");
@@ -164,24 +164,21 @@ describe_pending (const InfJob *earlier, char **pending)
   else if (g_strv_length (pending) > INF_DISPLAY_MAX_NAMES
            || g_strv_contains ((const char *const *)pending, INF_JOB_ALL_OUTPUTS))
     g_string_assign (names, " FILE…");
-  return g_strdup_printf ("some of its outputs were withheld or not delivered; if you trust them, "
-                          "copy them with \"%s --force%s\"",
-                          export, names->str);
+  return g_strconcat (export, " --force", names->str, NULL);
 }
 
-static const char *
+static InfCauseCode
 describe_end (const InfJob *earlier)
 {
   InfJobState state = inf_job_get_state (earlier);
 
   if (state != INF_JOB_DONE)
-    return state == INF_JOB_FAILED ? "it failed" : "it was cancelled";
+    return state == INF_JOB_FAILED ? INF_CAUSE_EARLIER_FAILED : INF_CAUSE_EARLIER_CANCELLED;
   if (!inf_job_is_delivery_incomplete (earlier))
-    return "it succeeded";
+    return INF_CAUSE_EARLIER_SUCCEEDED;
   if (earlier->delivery.had_conflict)
-    return "its outputs have a conflict";
-  return earlier->log.is_truncated ? "some of its printed output was lost"
-                                   : "some of its outputs were lost or not delivered";
+    return INF_CAUSE_EARLIER_HAS_CONFLICT;
+  return earlier->log.is_truncated ? INF_CAUSE_EARLIER_LOST_LOG : INF_CAUSE_EARLIER_LOST_OUTPUTS;
 }
 
 /* Fails the held job if it depends on another end of the finished job @earlier, or on outputs that
@@ -197,16 +194,18 @@ check_end (InfActiveJob *active, const InfJob *earlier)
 
   if (lacks_outputs && requires_success (job->spec, earlier->id_text))
     {
-      g_autofree char *detail = describe_pending (earlier, pending);
+      g_autofree char *command = format_delivery (earlier, pending);
 
-      report (active, INF_CAUSE_DEPENDENCY_FAILED, earlier->name, detail);
+      report (active, INF_CAUSE_DEPENDENCY_FAILED, earlier->name,
+              &(InfCause){ INF_CAUSE_EARLIER_WITHHELD, .program = command });
       return FALSE;
     }
   for (char **item = job->spec->after; *item; item++)
     if (g_str_equal (inf_dependency_get_job (*item), earlier->id_text)
         && !inf_dependency_is_met (*item, is_ok))
       {
-        report (active, INF_CAUSE_DEPENDENCY_FAILED, earlier->name, describe_end (earlier));
+        report (active, INF_CAUSE_DEPENDENCY_FAILED, earlier->name,
+                &(InfCause){ describe_end (earlier) });
         return FALSE;
       }
   return TRUE;
@@ -250,8 +249,11 @@ review (GHashTable *active_jobs, InfActiveJob *active, GPtrArray *awaited)
 
       if (!earlier)
         {
+          InfCause removed = { INF_CAUSE_EARLIER_REMOVED };
+          InfCause unreadable = { INF_CAUSE_SYSTEM_MESSAGE, .detail = error->message };
+
           report (active, INF_CAUSE_DEPENDENCY_FAILED, id,
-                  inf_error_is_not_found (error) ? "it was removed" : error->message);
+                  inf_error_is_not_found (error) ? &removed : &unreadable);
           return FALSE;
         }
       gboolean is_over = has_ended (active_jobs, earlier);
@@ -267,7 +269,7 @@ review (GHashTable *active_jobs, InfActiveJob *active, GPtrArray *awaited)
   for (guint i = 0; i < ended->len; i++)
     warn_of_pending (active, ended->pdata[i]);
   report (active, INF_CAUSE_AWAITING_JOB, ((InfJob *)ended->pdata[0])->name,
-          "reading the input files");
+          &(InfCause){ INF_CAUSE_READING_INPUTS });
   return TRUE;
 }
 
@@ -495,7 +497,6 @@ inf_job_dependencies_release (InfActiveJob *active, const GError *error)
       inf_job_driver_handle (active->driver, &(InfJobEvent){ INF_JOB_EVENT_DEPENDENCY });
       return;
     }
-  g_autofree char *detail
-      = g_strconcat ("cannot start after its dependencies: ", error->message, NULL);
-  report (active, INF_CAUSE_NODE_FAILED, NULL, detail);
+  report (active, INF_CAUSE_NODE_FAILED, NULL,
+          &(InfCause){ INF_CAUSE_RELEASE_FAILED, .detail = error->message });
 }

@@ -319,7 +319,7 @@ inf_job_queue_activate (InfJobQueue *self, InfJob *job, InfJobStdin *in, InfJobE
   if (array)
     inf_array_resume (array);
   if (job->has_old_result)
-    inf_active_job_cancel (active, "Infinity was upgraded; submit the job again");
+    inf_active_job_cancel (active, INF_CAUSE_UPGRADED);
   if (job->awaits_release)
     g_signal_connect_object (self, "job-changed", G_CALLBACK (update_held_job), active, 0);
   if (inf_job_dependencies_watch (self->active_jobs, active))
@@ -385,13 +385,13 @@ list_runners (InfJobQueue *self)
 }
 
 static void
-report_loss (InfJobQueue *self, const InfPeerId *peer_id, gboolean is_dead, const char *detail)
+report_loss (InfJobQueue *self, const InfPeerId *peer_id, gboolean is_dead, InfCause *because)
 {
   g_autoptr (GPtrArray) runners = list_runners (self);
 
   for (guint i = 0; i < runners->len; i++)
     inf_lease_clients_report_loss (INF_JOB_RUNNER (runners->pdata[i])->hosts, peer_id, is_dead,
-                                   detail);
+                                   because);
   inf_dispatcher_peers_changed (self->dispatcher);
 }
 
@@ -434,7 +434,7 @@ on_peer_left (InfGossip *gossip, const InfPeerId *peer_id, gpointer user_data)
   /* A host that only shuts down keeps announcing its slots. */
   if (!info || info->slots_total == 0)
     reconsider_submitter (user_data);
-  report_loss (user_data, peer_id, TRUE, "left the grid");
+  report_loss (user_data, peer_id, TRUE, &(InfCause){ INF_CAUSE_LEFT_THE_GRID });
 }
 
 static void
@@ -695,17 +695,17 @@ inf_job_queue_wait_async (InfJobQueue *jobs, const InfJob *job, GAsyncReadyCallb
 
 /**
  * inf_job_queue_cancel_async:
- * @reason: (nullable): shown as the job's reason
+ * @because: why, or %INF_CAUSE_NONE if the user has asked for it
  *
  * Cancels @job. The #GTask returns a boolean when the job has finished.
  */
 void
-inf_job_queue_cancel_async (InfJobQueue *jobs, InfJob *job, const char *reason,
+inf_job_queue_cancel_async (InfJobQueue *jobs, InfJob *job, InfCauseCode because,
                             GAsyncReadyCallback callback, gpointer user_data)
 {
   InfActiveJob *active = inf_job_queue_lookup (jobs, job);
 
   inf_job_queue_wait_async (jobs, job, callback, user_data);
   if (active)
-    inf_active_job_cancel (active, reason);
+    inf_active_job_cancel (active, because);
 }

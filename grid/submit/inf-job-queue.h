@@ -43,7 +43,7 @@ gboolean inf_job_queue_remove (InfJobQueue *jobs, InfJob *job, GError **error);
 gboolean inf_job_queue_is_finishing (InfJobQueue *jobs, const InfJob *job);
 guint inf_job_queue_count_active (InfJobQueue *jobs);
 gboolean inf_job_queue_is_idle (InfJobQueue *jobs, gboolean counts_detached);
-void inf_job_queue_cancel_async (InfJobQueue *jobs, InfJob *job, const char *reason,
+void inf_job_queue_cancel_async (InfJobQueue *jobs, InfJob *job, InfCauseCode because,
                                  GAsyncReadyCallback callback, gpointer user_data);
 InfTaskBrowser *inf_job_queue_get_task_browser (InfJobQueue *jobs);
 

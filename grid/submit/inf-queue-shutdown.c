@@ -14,7 +14,7 @@
 typedef struct
 {
   InfJobQueue *jobs;
-  char *reason;
+  InfCauseCode because;
   GTask *task;
   guint n_polls;
   guint timer; /* limits the wait for active jobs */
@@ -27,7 +27,6 @@ on_jobs_inactive (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GTask) task = self->task;
 
   g_clear_handle_id (&self->timer, g_source_remove);
-  g_free (self->reason);
   g_task_return_boolean (task, TRUE);
 }
 
@@ -56,7 +55,7 @@ try_to_stop (gpointer user_data)
   g_autoptr (GPtrArray) list = inf_job_queue_list_active (self->jobs);
   inf_job_queue_close (self->jobs);
   for (guint i = 0; i < list->len; i++)
-    inf_active_job_stop (list->pdata[i], self->reason);
+    inf_active_job_stop (list->pdata[i], self->because);
   self->timer = g_timeout_add_seconds (STOP_TIMEOUT_S, on_timeout, self);
   inf_job_queue_wait_async (self->jobs, NULL, on_jobs_inactive, self);
   return G_SOURCE_REMOVE;
@@ -64,7 +63,7 @@ try_to_stop (gpointer user_data)
 
 /**
  * inf_queue_shutdown_async:
- * @reason: why the node is stopping; interrupted jobs include this text in their failure message
+ * @because: why the node is stopping, for the causes of interrupted jobs
  *
  * Stops the programs that need this node, and refuses new jobs. Completes when all jobs are
  * finished or suspended, after at most half a minute.
@@ -73,13 +72,13 @@ try_to_stop (gpointer user_data)
  * downloading outputs, paying or saving their result.
  */
 void
-inf_queue_shutdown_async (InfJobQueue *jobs, const char *reason, GAsyncReadyCallback callback,
+inf_queue_shutdown_async (InfJobQueue *jobs, InfCauseCode because, GAsyncReadyCallback callback,
                           gpointer user_data)
 {
   Shutdown *self = g_new0 (Shutdown, 1);
 
   self->jobs = jobs;
-  self->reason = g_strdup (reason);
+  self->because = because;
   self->task = g_task_new (jobs, NULL, callback, user_data);
   if (try_to_stop (self) == G_SOURCE_CONTINUE)
     g_timeout_add (ABSENCE_POLL_MS, try_to_stop, self);

@@ -2,5 +2,5 @@
 
 #include "grid/submit/inf-job-queue.h"
 
-void inf_queue_shutdown_async (InfJobQueue *jobs, const char *reason, GAsyncReadyCallback callback,
-                               gpointer user_data);
+void inf_queue_shutdown_async (InfJobQueue *jobs, InfCauseCode because,
+                               GAsyncReadyCallback callback, gpointer user_data);

@@ -31,7 +31,8 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size_bytes)
   inf_progress_parser_finish (parser);
   g_assert_cmpint (inf_epilogue_find_lost_daemon ((const char *)data, size_bytes), <,
                    (gssize)size_bytes);
-  g_autofree char *text = inf_epilogue_explain (&epilogue, (guint)piece, "ash", TRUE);
-  g_assert_true (g_utf8_validate (text, -1, NULL));
+  g_autoptr (InfCause) cause = inf_epilogue_explain (&epilogue, (guint)piece, "ash", TRUE);
+  g_autofree char *text = inf_cause_explain (cause, INF_CAUSE_STYLE_MESSAGE);
+  g_assert_true (!text || g_utf8_validate (text, -1, NULL));
   return 0;
 }

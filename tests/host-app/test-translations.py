@@ -15,7 +15,8 @@ KEYWORDS = ["-k_", "-kN_", "-kNN_:1,2", "-kngettext:1,2", "-kC_:1c,2", "-kNC_:1c
 MARKED = re.compile(r"\b(N{0,2}C?_|ngettext) \(|translatable=\"yes\"")
 # Files of these types have translatable text without a marker.
 TEMPLATES = (".desktop.in", ".gschema.xml", ".metainfo.xml.in")
-AVOIDED = re.compile(r"\b(computer|machine|slot|rank)s?\b", re.IGNORECASE)
+# "rank {found}" names one process by its number.
+AVOIDED = re.compile(r"\b(computer|machine|slot|rank)s?\b(?! \{)", re.IGNORECASE)
 
 
 def read(path):

@@ -400,8 +400,8 @@ on_client_closed (GObject *client, gboolean has_vanished, GError *error, const c
     return;
   inf_job_status_init (&status, job, g_get_real_time ());
   if (status.outcome == INF_JOB_OUTCOME_NONE || status.outcome >= INF_JOB_OUTCOME_RETRY)
-    inf_job_queue_cancel_async (inf_node_get_jobs (node), job, "the command that ran it was killed",
-                                NULL, NULL);
+    inf_job_queue_cancel_async (inf_node_get_jobs (node), job, INF_CAUSE_COMMAND_KILLED, NULL,
+                                NULL);
 }
 
 static void
@@ -537,7 +537,8 @@ inf_ops_cancel_job (InfOp *op, const char *text, GError **error)
   g_autoptr (InfJob) job = inf_ops_find_job (op->node, text, error);
 
   if (job)
-    inf_job_queue_cancel_async (inf_node_get_jobs (op->node), job, NULL, inf_op_on_done, op);
+    inf_job_queue_cancel_async (inf_node_get_jobs (op->node), job, INF_CAUSE_NONE, inf_op_on_done,
+                                op);
 }
 
 /* Starts another attempt, and returns the job once that is on disk. */

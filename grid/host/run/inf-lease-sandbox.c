@@ -431,7 +431,7 @@ end_program (GTask *task, const GError *error)
   if (self->tasks)
     inf_lease_tasks_end (self->tasks);
   if (error && !g_cancellable_is_cancelled (self->cancellable))
-    emit_ended (self, error->message);
+    emit_ended (self, &(InfCause){ INF_CAUSE_SYSTEM_MESSAGE, .detail = error->message });
   g_task_return_boolean (task, TRUE);
   g_object_unref (task);
 }

@@ -4,7 +4,6 @@
 #include "common/inf-fd.h"
 #include "grid/lease/inf-lease-control.h"
 #include "grid/lease/inf-spool-tail.h"
-#include "libinfinity/views/inf-cause.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "libinfinity/views/inf-cause.h"
+
 #include <gio/gio.h>
 
 #define INF_TYPE_LEASE_SPOOL (inf_lease_spool_get_type ())

@@ -263,28 +263,27 @@ inf_epilogue_blames_missing (const InfEpilogue *self, guint exit_status)
   return is_cause (self, &self->last_missing, exit_status);
 }
 
-static const char *
+static InfCauseCode
 explain_status (guint exit_status)
 {
   switch (exit_status)
     {
     case SIGNAL_BASE + SIGSEGV:
-      return "had a segmentation fault, usually caused by an invalid pointer or array index";
+      return INF_CAUSE_SEGMENTATION_FAULT;
     case SIGNAL_BASE + SIGILL:
-      return "hit an illegal instruction; the program was probably built for a newer processor, so "
-             "rebuild it without -march=native";
+      return INF_CAUSE_ILLEGAL_INSTRUCTION;
     case SIGNAL_BASE + SIGFPE:
-      return "had an arithmetic exception, usually caused by a division by zero";
+      return INF_CAUSE_ARITHMETIC_EXCEPTION;
     case SIGNAL_BASE + SIGBUS:
-      return "had a bus error, usually caused by a full disk or /dev/shm";
+      return INF_CAUSE_BUS_ERROR;
     case SIGNAL_BASE + SIGKILL:
-      return "was killed, probably because it ran out of memory";
+      return INF_CAUSE_PROCESS_KILLED;
     case SIGNAL_BASE + SIGABRT:
-      return "aborted, usually because of a failed assertion or an uncaught exception";
+      return INF_CAUSE_PROCESS_ABORTED;
     case SIGNAL_BASE + SIGSYS:
-      return "made a system call for another architecture, which the sandbox does not allow";
+      return INF_CAUSE_FOREIGN_SYSTEM_CALL;
     default:
-      return NULL;
+      return INF_CAUSE_NONE;
     }
 }
 
@@ -324,28 +323,25 @@ inf_epilogue_get_last_file (const InfEpilogue *self)
  * @exit_status: the exit status of mpiexec
  * @host: (nullable): the name of the failed rank's host
  *
- * Returns: (transfer full): the rank that ended the job and what happened to it; "" if that would
- *   say no more than the status. It never quotes the program
+ * Returns: (transfer full) (nullable): the rank that ended the job and what happened to it; %NULL
+ * if that would say no more than the status. It never quotes the program
  */
-char *
+InfCause *
 inf_epilogue_explain (const InfEpilogue *self, guint exit_status, const char *host,
                       gboolean has_other_hosts)
 {
-  const char *what = self->is_aborted ? "called MPI_Abort" : explain_status (exit_status);
+  InfCauseCode code = self->is_aborted ? INF_CAUSE_MPI_ABORT : explain_status (exit_status);
   gboolean has_place = has_other_hosts && (host || self->has_rank);
+  InfCause process = { host ? INF_CAUSE_A_PROCESS_ON_HOST : INF_CAUSE_A_PROCESS, .host = host,
+                       .found = self->rank };
 
   if (self->has_lost_daemon && !self->has_rank)
-    return g_strdup ("Open MPI lost contact with its daemon on a host");
-  if (!what && !has_place)
-    return g_strdup ("");
-
-  GString *text = g_string_new ("a process");
+    return inf_cause_copy (&(InfCause){ INF_CAUSE_MPI_DAEMON_LOST });
+  if (code == INF_CAUSE_NONE && !has_place)
+    return NULL;
   if (self->has_rank)
-    g_string_printf (text, "rank %u", self->rank);
-  if (host)
-    g_string_append_printf (text, " on %s", host);
-  g_string_append_printf (text, " %s", what ? what : "failed");
-  return g_string_free (text, FALSE);
+    process.code = host ? INF_CAUSE_A_RANK_ON_HOST : INF_CAUSE_A_RANK;
+  return inf_cause_copy (&(InfCause){ code ?: INF_CAUSE_PROCESS_FAILED, .first = &process });
 }
 
 /**

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "libinfinity/views/inf-cause.h"
 #include "libinfinity/views/inf-progress-line.h"
 
 /* A line or a path, and when the program wrote it. */
@@ -53,7 +54,7 @@ gboolean inf_epilogue_is_crash (guint exit_status);
 gboolean inf_epilogue_blames_missing (const InfEpilogue *self, guint exit_status);
 const char *inf_epilogue_get_error_line (const InfEpilogue *self, guint exit_status);
 const char *inf_epilogue_get_last_file (const InfEpilogue *self);
-char *inf_epilogue_explain (const InfEpilogue *self, guint exit_status, const char *host,
-                            gboolean has_other_hosts);
+InfCause *inf_epilogue_explain (const InfEpilogue *self, guint exit_status, const char *host,
+                                gboolean has_other_hosts);
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfEpilogue, inf_epilogue_clear)

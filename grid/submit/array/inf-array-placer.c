@@ -41,7 +41,7 @@ inf_array_placer_clear (InfArrayPlacer *self)
 {
   inf_bad_hosts_free (self->bad_hosts);
   g_hash_table_unref (self->refusals);
-  inf_record_unref (self->problem);
+  inf_record_unref (self->setback);
 }
 
 /* Keeps new batches off @host for a while. Returns whether @host was not being avoided yet. */
@@ -80,7 +80,7 @@ void
 inf_array_placer_note_end (InfArrayPlacer *self, const InfBatch *batch)
 {
   const GPtrArray *hosts = batch->run->hosts;
-  const InfCause *cause = inf_retry_policy_get_problem (batch->run);
+  const InfCause *cause = inf_retry_policy_get_setback (batch->run);
   gboolean has_committed = batch->n_committed > 0 && !batch->report.is_invalid;
 
   if (has_committed)
@@ -102,8 +102,8 @@ inf_array_placer_note_end (InfArrayPlacer *self, const InfBatch *batch)
 
           if (is_new_failure && is_failed_transfer_or_check (cause))
             self->n_failures++;
-          inf_record_unref (self->problem);
-          self->problem = inf_cause_copy (cause);
+          inf_record_unref (self->setback);
+          self->setback = inf_cause_copy (cause);
         }
       else if (fault == INF_JOB_FAULT_BUSY)
         avoid (self, &host->peer_id, INF_ERROR_BUSY);

@@ -8,7 +8,7 @@
  * InfArrayPlacer:
  * @mean_us: the mean running time of the tasks that have ended, or 0
  * @longest_us: the longest one, or 0
- * @problem: (nullable): why the last batch that committed no task has failed
+ * @setback: (nullable): why the last batch that committed no task has failed
  * @n_failures: how often in a row transfers or checks have failed
  *
  * Chooses the hosts of an array's batches, and divides its credits among them.
@@ -17,7 +17,7 @@ typedef struct
 {
   gint64 mean_us;
   gint64 longest_us;
-  InfCause *problem;
+  InfCause *setback;
   guint n_failures;
   InfBadHosts *bad_hosts;
 

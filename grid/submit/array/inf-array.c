@@ -104,7 +104,7 @@ send_event (InfArray *self, InfJobEventType type)
 static void
 send_failure (InfArray *self, InfJobEventType type, InfError code, const InfCause *cause)
 {
-  InfJobEvent event = { .type = type, .problem = { .code = code, .cause = cause } };
+  InfJobEvent event = { .type = type, .obstacle = { .code = code, .cause = cause } };
 
   inf_job_driver_handle (self->driver, &event);
 }
@@ -1033,7 +1033,7 @@ explain_wait (InfArray *self, InfPlan *refusal)
 {
   const InfJob *job = self->job;
   const InfCause both
-      = { .code = INF_CAUSE_NO_OTHER_HOSTS, .first = self->placer.problem, .then = refusal->cause };
+      = { .code = INF_CAUSE_NO_OTHER_HOSTS, .first = self->placer.setback, .then = refusal->cause };
   gboolean is_busy = refusal->code == INF_ERROR_BUSY;
 
   if (job->stage != INF_JOB_STAGE_ACTIVE)
@@ -1046,7 +1046,7 @@ explain_wait (InfArray *self, InfPlan *refusal)
   gboolean has_results = self->placer.longest_us > 0 || job->tasks.counts.n_failed > 0;
   gboolean waits_for_hosts = inf_job_waits_for_hosts (job) || has_results;
   gboolean may_retry = waits_for_hosts && self->placer.n_failures < MAX_FAILURES;
-  const InfCause *cause = self->placer.problem && !is_busy ? &both : refusal->cause;
+  const InfCause *cause = self->placer.setback && !is_busy ? &both : refusal->cause;
   if (is_busy || self->batches->len > 0 || may_retry)
     send_failure (self, INF_JOB_EVENT_NO_HOSTS, refusal->code, cause);
   else

@@ -801,5 +801,5 @@ inf_batch_stop (InfBatch *self, gboolean is_final)
   /* A run that is already ending is left to download its outputs, unless nobody wants them. */
   gboolean is_ending = run->state > INF_JOB_RUNNING || run->outcome != INF_JOB_OUTCOME_NONE;
   if (is_discarded || !is_ending)
-    inf_run_driver_cancel (driver, NULL);
+    inf_run_driver_cancel (driver, INF_CAUSE_NONE);
 }

@@ -249,11 +249,11 @@ inf_job_driver_begin (InfJobDriver *self, InfJobEventType type)
 
 /* Cancels the job, but not its runs. */
 void
-inf_job_driver_cancel (InfJobDriver *self, const char *reason)
+inf_job_driver_cancel (InfJobDriver *self, InfCauseCode because)
 {
   inf_driver_loop_resume (&self->loop);
-  inf_job_driver_handle (
-      self, &(InfJobEvent){ .type = INF_JOB_EVENT_CANCEL_REQUESTED, .reason = reason });
+  inf_job_driver_handle (self, &(InfJobEvent){ .type = INF_JOB_EVENT_CANCEL_REQUESTED,
+                                               .because = &(InfCause){ because } });
 }
 
 /* Stops processing events. The job resumes from its stored state when the node restarts. */

@@ -61,6 +61,6 @@ void inf_job_driver_notify (InfJobDriver *self, InfJobChange kind);
 void inf_job_driver_notify_slots (InfJobDriver *self);
 
 void inf_job_driver_begin (InfJobDriver *self, InfJobEventType type);
-void inf_job_driver_cancel (InfJobDriver *self, const char *reason);
+void inf_job_driver_cancel (InfJobDriver *self, InfCauseCode because);
 void inf_job_driver_suspend (InfJobDriver *self);
 void inf_job_driver_peers_changed (InfJobDriver *self);

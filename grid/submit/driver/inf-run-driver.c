@@ -123,10 +123,9 @@ is_fault_of_own_disk (InfRunDriver *self, const InfJobEvent *event)
 void
 inf_run_driver_handle (InfRunDriver *self, const InfJobEvent *event)
 {
+  static InfCause own_disk_full = { INF_CAUSE_OWN_DISK_FULL };
   static const InfJobEvent disk_full
-      = { .type = INF_JOB_EVENT_NODE_FAILED,
-          .reason
-          = "this node's disk was full for too long; free some space and submit the job again" };
+      = { .type = INF_JOB_EVENT_NODE_FAILED, .because = &own_disk_full };
   g_autoptr (InfRunDriver) self_ref = g_object_ref (self);
   InfRun *run = self->run;
 
@@ -285,7 +284,7 @@ inf_run_driver_begin (InfRunDriver *self, InfJobEventType type)
 }
 
 void
-inf_run_driver_cancel (InfRunDriver *self, const char *reason)
+inf_run_driver_cancel (InfRunDriver *self, InfCauseCode because)
 {
   g_autoptr (InfRunDriver) self_ref = g_object_ref (self);
 
@@ -298,8 +297,8 @@ inf_run_driver_cancel (InfRunDriver *self, const char *reason)
       g_object_unref (self->cancellable);
       self->cancellable = g_cancellable_new ();
     }
-  inf_run_driver_handle (
-      self, &(InfJobEvent){ .type = INF_JOB_EVENT_CANCEL_REQUESTED, .reason = reason });
+  inf_run_driver_handle (self, &(InfJobEvent){ .type = INF_JOB_EVENT_CANCEL_REQUESTED,
+                                               .because = &(InfCause){ because } });
 }
 
 /* Stops processing events. The run resumes from its stored state when the node restarts. */

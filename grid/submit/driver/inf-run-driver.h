@@ -52,6 +52,6 @@ void inf_run_driver_watch_disk (InfRunDriver *self);
 void inf_run_driver_notify (InfRunDriver *self);
 
 void inf_run_driver_begin (InfRunDriver *self, InfJobEventType type);
-void inf_run_driver_cancel (InfRunDriver *self, const char *reason);
+void inf_run_driver_cancel (InfRunDriver *self, InfCauseCode because);
 void inf_run_driver_suspend (InfRunDriver *self);
 void inf_run_driver_peers_changed (InfRunDriver *self);

@@ -85,25 +85,25 @@ typedef enum
   /* For jobs and runs. */
   INF_JOB_EVENT_SUBMITTED,        /* it was created and stored */
   INF_JOB_EVENT_RESTARTED,        /* the node started and found it unfinished */
-  INF_JOB_EVENT_CANCEL_REQUESTED, /* reason */
+  INF_JOB_EVENT_CANCEL_REQUESTED, /* because */
   INF_JOB_EVENT_RETRY_REQUESTED,  /* the user wants another attempt */
   INF_JOB_EVENT_TICK,             /* its deadline has passed */
   INF_JOB_EVENT_BLOCKED,          /* reason: NULL if it is no longer blocked */
 
   /* For jobs. */
-  INF_JOB_EVENT_DEPENDENCY, /* problem: why a held job waits or fails; no cause releases it */
-  INF_JOB_EVENT_NO_HOSTS,   /* problem: why there is no plan, also while the job is queued */
+  INF_JOB_EVENT_DEPENDENCY, /* obstacle: why a held job waits or fails; no cause releases it */
+  INF_JOB_EVENT_NO_HOSTS,   /* obstacle: why there is no plan, also while the job is queued */
   INF_JOB_EVENT_PLANNED,    /* run: it has hosts, and joins the job's runs unless it is refused */
   INF_JOB_EVENT_RUN_ENDED,  /* run */
   INF_JOB_EVENT_TASKS_STARTED,  /* an array no longer waits for hosts */
-  INF_JOB_EVENT_TASKS_FAILED,   /* problem: why no more tasks may start */
+  INF_JOB_EVENT_TASKS_FAILED,   /* obstacle: why no more tasks may start */
   INF_JOB_EVENT_TASKS_ENDED,    /* no task will start, and all runs have ended */
   INF_JOB_EVENT_EXTENDED,       /* limit_us: the job has leases and credits for a new limit */
   INF_JOB_EVENT_SAVE_REQUESTED, /* the user retries saving a finished job's result */
   INF_JOB_EVENT_SAVED,          /* the result is on disk */
 
   /* For runs. */
-  INF_JOB_EVENT_NODE_STOPPING,     /* reason: the node will resume the job when it restarts */
+  INF_JOB_EVENT_NODE_STOPPING,     /* because: the node will resume the job when it restarts */
   INF_JOB_EVENT_NODE_FAILED,       /* reason: a local failure, such as a full disk */
   INF_JOB_EVENT_TRANSFER_PROGRESS, /* transfer: restarts the timeout of the run's state */
   INF_JOB_EVENT_REPORTED,          /* report: the program printed report lines */
@@ -116,7 +116,7 @@ typedef enum
   INF_JOB_EVENT_HOST_LOST,         /* host, loss */
   INF_JOB_EVENT_PAID_TIME_OVER,    /* limit_us: the funded time that a host enforced */
   INF_JOB_EVENT_TOPPED_UP,         /* limit_us: credits are reserved for this running time */
-  INF_JOB_EVENT_OUT_OF_CREDITS,    /* reason */
+  INF_JOB_EVENT_OUT_OF_CREDITS,    /* because */
 
   /* Replies to the actions of a run. */
   INF_JOB_EVENT_LEASED,             /* host, lease */
@@ -160,13 +160,12 @@ typedef struct
   gboolean is_over_limit; /* see #InfHostFault; a retry would only fail again */
   gboolean has_survivors; /* the program may still be running on the first host */
   gboolean is_reclaimed;  /* see #InfHostFault */
-  InfCause *cause;        /* (nullable): the host's own */
+  InfCause *cause;        /* (nullable): the host's own, or how the loss was detected */
 } InfJobLoss;
 
 typedef struct
 {
   int wait_status;
-  const char *detail;         /* what happened on the host at fault, or a hint from the log */
   const char *error_line;     /* for the #InfCause */
   const char *last_file;      /* likewise */
   const char *const *missing; /* software that the output names, for inf_missing_from_text() */
@@ -187,6 +186,7 @@ typedef struct
  * InfJobEvent:
  * @type: selects the member of the union
  * @host: (nullable): the host concerned
+ * @because: (nullable): why a program has exited, or in place of a `reason`
  *
  * Texts are one-line messages for the user, or %NULL. The caller owns all fields. The job copies
  * those that it needs.
@@ -214,7 +214,7 @@ typedef struct
     {
       InfError code;
       const InfCause *cause;
-    } problem;
+    } obstacle;
     struct
     {
       const guint8 *id;
@@ -263,6 +263,7 @@ typedef struct
     } not_added;
   };
   InfResourceUse resources; /* SETTLED */
+  InfCause *because;
 } InfJobEvent;
 
 InfJobAction *inf_job_action_new (InfJobActionType type);

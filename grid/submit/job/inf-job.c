@@ -134,7 +134,7 @@ begin_waiting (Transition *transition)
 static gboolean
 hides_problem (const InfJob *job, const InfCause *cause)
 {
-  if (!job->retries.problem || !cause || !cause->unusable)
+  if (!job->retries.setback || !cause || !cause->unusable)
     return FALSE;
   for (guint i = 0; i < cause->unusable->len; i++)
     {
@@ -151,7 +151,7 @@ static void
 set_wait_cause (InfJob *job, InfError code, const InfCause *cause)
 {
   const InfCause both
-      = { INF_CAUSE_NO_OTHER_HOSTS, .first = job->retries.problem, .then = (InfCause *)cause };
+      = { INF_CAUSE_NO_OTHER_HOSTS, .first = job->retries.setback, .then = (InfCause *)cause };
 
   set_cause (job, code, hides_problem (job, cause) ? &both : cause);
 }
@@ -220,7 +220,7 @@ in_held (Transition *transition, const InfJobEvent *event)
   if (event->type != INF_JOB_EVENT_DEPENDENCY)
     return;
 
-  const InfCause *cause = event->problem.cause;
+  const InfCause *cause = event->obstacle.cause;
   job->awaits_release = cause != NULL;
   if (!cause)
     begin_waiting (transition);
@@ -243,8 +243,8 @@ may_wait (const InfJob *job, InfError code)
 static gboolean
 skips_unreachable_host (const InfJob *job)
 {
-  return inf_cause_is (job->retries.problem, INF_CAUSE_HOST_REFUSED)
-         && job->retries.problem_code == INF_ERROR_UNREACHABLE && job->retries.excluded->len > 0;
+  return inf_cause_is (job->retries.setback, INF_CAUSE_HOST_REFUSED)
+         && job->retries.setback_code == INF_ERROR_UNREACHABLE && job->retries.excluded->len > 0;
 }
 
 /* Lets a job that gets no hosts wait in the queue, or fails it. */
@@ -274,9 +274,9 @@ lack_hosts (Transition *transition, InfError code, const InfCause *cause)
     set_wait_cause (job, code, cause);
   else if (can_wait)
     enqueue (transition, code, cause);
-  else if (job->retries.problem)
-    end_job (transition, INF_JOB_OUTCOME_FAILED, job->retries.problem_code,
-             &(InfCause){ INF_CAUSE_NO_OTHER_HOSTS, .first = job->retries.problem,
+  else if (job->retries.setback)
+    end_job (transition, INF_JOB_OUTCOME_FAILED, job->retries.setback_code,
+             &(InfCause){ INF_CAUSE_NO_OTHER_HOSTS, .first = job->retries.setback,
                           .then = (InfCause *)cause });
   else
     end_job (transition, INF_JOB_OUTCOME_FAILED, code, cause);
@@ -340,7 +340,8 @@ check_plan (Transition *transition, InfRun *run)
     enter (transition, INF_JOB_STAGE_WAITING, FALSE);
   if (n_hosts == 0 || (job->spec->nodes > 0 && n_hosts != job->spec->nodes))
     lack_hosts (transition, INF_ERROR_NO_HOSTS,
-                &(InfCause){ INF_CAUSE_PLANNING_FAILED, .detail = "wrong number of hosts" });
+                &(InfCause){ INF_CAUSE_PLANNING_FAILED,
+                             .because = &(InfCause){ INF_CAUSE_WRONG_HOST_COUNT } });
   else if (excess.needed_ucredits > excess.free_ucredits)
     lack_hosts (transition, INF_ERROR_BUSY, &excess);
   else
@@ -371,8 +372,9 @@ time_out_waiting (Transition *transition)
     end_job (transition, INF_JOB_OUTCOME_FAILED, INF_ERROR_NO_HOSTS,
              &(InfCause){ INF_CAUSE_QUEUE_TIMEOUT, .first = job->cause });
   else
-    lack_hosts (transition, INF_ERROR_TIMED_OUT,
-                &(InfCause){ INF_CAUSE_PLANNING_FAILED, .detail = "timed out" });
+    lack_hosts (
+        transition, INF_ERROR_TIMED_OUT,
+        &(InfCause){ INF_CAUSE_PLANNING_FAILED, .because = &(InfCause){ INF_CAUSE_TIMED_OUT } });
 }
 
 static void
@@ -388,7 +390,7 @@ in_waiting (Transition *transition, const InfJobEvent *event)
       activate (transition);
       return;
     case INF_JOB_EVENT_NO_HOSTS:
-      lack_hosts (transition, event->problem.code, event->problem.cause);
+      lack_hosts (transition, event->obstacle.code, event->obstacle.cause);
       return;
     case INF_JOB_EVENT_TICK:
       if (transition->now_us >= transition->job->deadline_us)
@@ -407,9 +409,9 @@ before_start (Transition *transition, const InfJobEvent *event)
     begin_waiting (transition);
   else if (event->type == INF_JOB_EVENT_CANCEL_REQUESTED)
     end_job (transition, INF_JOB_OUTCOME_CANCELLED, INF_ERROR_CANCELLED,
-             &(InfCause){ INF_CAUSE_CANCELLED, .detail = event->reason });
+             &(InfCause){ INF_CAUSE_CANCELLED, .because = event->because });
   else if (event->type == INF_JOB_EVENT_TASKS_FAILED)
-    end_job (transition, INF_JOB_OUTCOME_FAILED, event->problem.code, event->problem.cause);
+    end_job (transition, INF_JOB_OUTCOME_FAILED, event->obstacle.code, event->obstacle.cause);
   else if (transition->job->stage == INF_JOB_STAGE_HELD)
     in_held (transition, event);
   else
@@ -465,7 +467,7 @@ end_only_run (Transition *transition, InfRun *run)
   else if (outcome == INF_JOB_OUTCOME_QUEUE)
     {
       forget_ending (job);
-      enqueue (transition, job->retries.problem_code, job->retries.problem);
+      enqueue (transition, job->retries.setback_code, job->retries.setback);
     }
   else
     begin_waiting (transition);
@@ -534,14 +536,14 @@ in_active (Transition *transition, const InfJobEvent *event)
       decide (job, INF_JOB_OUTCOME_NONE, INF_ERROR_FAILED, NULL);
       return;
     case INF_JOB_EVENT_NO_HOSTS:
-      decide (job, INF_JOB_OUTCOME_NONE, event->problem.code, event->problem.cause);
+      decide (job, INF_JOB_OUTCOME_NONE, event->obstacle.code, event->obstacle.cause);
       return;
     case INF_JOB_EVENT_TASKS_FAILED:
-      decide (job, INF_JOB_OUTCOME_FAILED, event->problem.code, event->problem.cause);
+      decide (job, INF_JOB_OUTCOME_FAILED, event->obstacle.code, event->obstacle.cause);
       return;
     case INF_JOB_EVENT_CANCEL_REQUESTED:
       decide (job, INF_JOB_OUTCOME_CANCELLED, INF_ERROR_CANCELLED,
-              &(InfCause){ INF_CAUSE_CANCELLED, .detail = event->reason });
+              &(InfCause){ INF_CAUSE_CANCELLED, .because = event->because });
       return;
     case INF_JOB_EVENT_TASKS_ENDED:
       if (job->runs->len == 0)
@@ -549,9 +551,9 @@ in_active (Transition *transition, const InfJobEvent *event)
       return;
     case INF_JOB_EVENT_RESTARTED:
       if (job->runs->len == 0 && !inf_job_is_array (job))
-        end_job (
-            transition, INF_JOB_OUTCOME_FAILED, INF_ERROR_CORRUPT,
-            &(InfCause){ INF_CAUSE_NODE_FAILED, .detail = "the record of its run is corrupt" });
+        end_job (transition, INF_JOB_OUTCOME_FAILED, INF_ERROR_CORRUPT,
+                 &(InfCause){ INF_CAUSE_NODE_FAILED,
+                              .because = &(InfCause){ INF_CAUSE_RUN_RECORD_CORRUPT } });
       return;
     default:
       return;

@@ -48,8 +48,8 @@ typedef struct
   char **dropped;   /* the names of the hosts that cannot run the program */
   guint n_upgrades; /* the searches for upgraded packages since the last launch; not saved */
   /* The failure that made the job choose new hosts. It is reported if no other hosts are found. */
-  InfError problem_code;
-  InfCause *problem;
+  InfError setback_code;
+  InfCause *setback;
   InfCause *restart; /* what ended the previous attempt, unless the user has retried the job */
 } InfJobRetries;
 

@@ -154,11 +154,11 @@ inf_job_is_excluded (const InfJob *job, const InfPeerId *peer_id)
 
 /* Records the failure that makes the job choose new hosts. @cause may be %NULL. */
 static void
-set_problem (InfJob *job, InfError code, const InfCause *cause)
+set_setback (InfJob *job, InfError code, const InfCause *cause)
 {
-  inf_record_unref (job->retries.problem);
-  job->retries.problem = inf_cause_copy (cause);
-  job->retries.problem_code = code;
+  inf_record_unref (job->retries.setback);
+  job->retries.setback = inf_cause_copy (cause);
+  job->retries.setback_code = code;
 }
 
 /* Gives later runs the software that @run has added. */
@@ -189,8 +189,8 @@ note_faults (InfJob *job, const InfRun *run)
     job->retries.n_upgrades = 0;
   else if (run->has_tried_missed)
     job->retries.n_upgrades++;
-  if (run->problem)
-    set_problem (job, run->problem_code, run->problem);
+  if (run->refusal)
+    set_setback (job, run->refusal_code, run->refusal);
 }
 
 /* Counts the ended run of a plain job. Returns: how the job continues */
@@ -211,7 +211,7 @@ inf_retry_policy_end_run (InfJob *job, InfRun *run)
   job->retries.n_failures += uses_retry;
   job->retries.refusals = 0;
   job->attempt++;
-  set_problem (job, run->error_code, run->cause);
+  set_setback (job, run->error_code, run->cause);
   inf_record_unref (job->retries.restart);
   job->retries.restart = inf_cause_copy (run->cause);
   return INF_JOB_OUTCOME_RETRY;
@@ -239,7 +239,7 @@ inf_retry_policy_restore (InfJob *job)
   g_clear_pointer (&job->retries.restart, inf_record_unref);
   g_ptr_array_set_size (job->retries.excluded, 0);
   inf_set_strv (&job->retries.dropped, g_new0 (char *, 1));
-  set_problem (job, INF_ERROR_FAILED, NULL);
+  set_setback (job, INF_ERROR_FAILED, NULL);
 }
 
 /* Returns whether a failure of @run may start a new attempt. */
@@ -295,16 +295,16 @@ inf_retry_policy_is_fatal (const InfRun *run)
 
 /* Returns: (nullable): the failure of @run that should affect later ones */
 const InfCause *
-inf_retry_policy_get_problem (const InfRun *run)
+inf_retry_policy_get_setback (const InfRun *run)
 {
-  return run->outcome == INF_JOB_OUTCOME_REPLAN ? run->problem : run->cause;
+  return run->outcome == INF_JOB_OUTCOME_REPLAN ? run->refusal : run->cause;
 }
 
 /* Returns why an array should avoid @host for a while, after @run has committed no task. */
 InfJobFault
 inf_retry_policy_judge_host (const InfRun *run, const InfJobHost *host)
 {
-  const InfCause *cause = inf_retry_policy_get_problem (run);
+  const InfCause *cause = inf_retry_policy_get_setback (run);
   gboolean is_named = cause && *cause->host;
 
   if (cause && g_str_equal (cause->host, host->name))

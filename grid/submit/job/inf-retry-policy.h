@@ -26,7 +26,7 @@ gboolean inf_retry_policy_has_free_run (const InfRun *run);
 InfJobOutcome inf_retry_policy_judge_refusal (const InfRun *run);
 gboolean inf_retry_policy_can_add_software (const InfRun *run);
 gboolean inf_retry_policy_is_fatal (const InfRun *run);
-const InfCause *inf_retry_policy_get_problem (const InfRun *run);
+const InfCause *inf_retry_policy_get_setback (const InfRun *run);
 InfJobFault inf_retry_policy_judge_host (const InfRun *run, const InfJobHost *host);
 InfTaskStop inf_retry_policy_judge_task (const InfRun *run, gboolean was_first_interrupted,
                                          InfTaskStop before, gboolean *ret_fails);

@@ -271,21 +271,21 @@ inf_run_transition_interrupt (InfRunTransition *transition, const InfCause *caus
   run->deadline_us = MIN (run->deadline_us, transition->now_us + SHUTDOWN_GRACE_US);
 }
 
-/* Returns: the cause for a program that failed; it borrows from @exit */
+/* Returns: the cause for a program that failed; it borrows from the arguments */
 static InfCause
-describe_exit (const InfJobExit *exit)
+describe_exit (const InfJobExit *exit, InfCause *because)
 {
   int status = WEXITSTATUS (exit->wait_status);
   InfCauseCode code = INF_CAUSE_EXITED;
 
   if (WIFSIGNALED (exit->wait_status))
     return (InfCause){ INF_CAUSE_KILLED, .signal = WTERMSIG (exit->wait_status),
-                       .detail = exit->detail };
+                       .because = because };
   if (status == EXIT_BAD_DATA)
     code = INF_CAUSE_BAD_DATA;
   else if (status == EXIT_IO)
     code = INF_CAUSE_IO_ERROR;
-  return (InfCause){ code, .status = status, .detail = exit->detail, .error_line = exit->error_line,
+  return (InfCause){ code, .status = status, .because = because, .error_line = exit->error_line,
                      .last_file = exit->error_line ? NULL : exit->last_file };
 }
 
@@ -305,6 +305,7 @@ blame_failed_step (const InfRun *run, InfCause *cause)
   cause->code = INF_CAUSE_STEP_FAILED;
   cause->other = step->other;
   cause->detail = step->detail;
+  cause->because = NULL;
   cause->error_line = step->error_line;
   cause->last_file = step->last_file;
   cause->missing = *step->error_line ? run->missing : NULL;
@@ -327,8 +328,8 @@ inf_run_transition_exited (InfRunTransition *transition, const InfJobEvent *even
       run->outcome = INF_JOB_OUTCOME_DONE;
       run->program.progress = 1;
       if (event->exit.is_aborted)
-        inf_notices_add (run->notices, &(InfCause){ INF_CAUSE_ABORTED_WITH_SUCCESS,
-                                                    .detail = event->exit.detail });
+        inf_notices_add (run->notices,
+                         &(InfCause){ INF_CAUSE_ABORTED_WITH_SUCCESS, .first = event->because });
       inf_misses_add_not_found (&run->misses, event->exit.missing);
     }
   else if (host)
@@ -336,11 +337,11 @@ inf_run_transition_exited (InfRunTransition *transition, const InfJobEvent *even
       run->outcome = inf_run_note_failure (run, host);
       inf_run_set_cause (run, INF_ERROR_JOB_FAILED,
                          &(InfCause){ INF_CAUSE_HOST_ABORTED, .host = host->name,
-                                      .detail = event->exit.detail, .missing = run->missing });
+                                      .because = event->because, .missing = run->missing });
     }
   else
     {
-      InfCause cause = describe_exit (&event->exit);
+      InfCause cause = describe_exit (&event->exit, event->because);
 
       cause.missing = event->exit.is_missing_old ? NULL : run->missing;
       inf_set_string (&run->unfit_host, g_strdup (event->exit.unfit_host));
@@ -375,12 +376,14 @@ blame (InfRunTransition *transition, InfJobHost *host, InfCause cause, gboolean 
   inf_run_set_cause (run, INF_ERROR_JOB_FAILED, &cause);
 }
 
+/* @text: the error message, or %NULL after a timeout */
 static void
 collect_failed (InfRunTransition *transition, InfJobHost *host, InfError code, const char *text,
                 gboolean is_host_fault)
 {
   InfRun *run = transition->run;
-  const InfCause cause = { INF_CAUSE_COLLECTING_FAILED, .host = host->name, .detail = text };
+  const InfCause cause = { INF_CAUSE_COLLECTING_FAILED, .host = host->name, .detail = text,
+                           .because = text ? NULL : &(InfCause){ INF_CAUSE_TIMED_OUT } };
 
   host->in_state.has_replied = TRUE;
   if (is_contact_lost (code))
@@ -404,7 +407,7 @@ collecting_deadline (InfRunTransition *transition)
     }
   for (guint i = 0; i < run->hosts->len; i++)
     if (!is_collected (run->hosts->pdata[i]))
-      collect_failed (transition, run->hosts->pdata[i], INF_ERROR_TIMED_OUT, "timed out", FALSE);
+      collect_failed (transition, run->hosts->pdata[i], INF_ERROR_TIMED_OUT, NULL, FALSE);
   settle_when_collected (transition);
 }
 
@@ -579,12 +582,12 @@ has_final_outcome (const InfRun *run)
 /* Cancels the run. A run that has already failed or completed keeps that outcome, but stops
  * waiting for the program or its outputs. */
 void
-inf_run_transition_cancel (InfRunTransition *transition, const char *text)
+inf_run_transition_cancel (InfRunTransition *transition, InfCause *because)
 {
   InfRun *run = transition->run;
   InfJobOutcome outcome = run->outcome;
   gboolean is_decided = has_final_outcome (run);
-  InfCause cause = { INF_CAUSE_CANCELLED, .detail = text };
+  InfCause cause = { INF_CAUSE_CANCELLED, .because = because };
 
   if (run->state == INF_JOB_RUNNING && is_decided)
     inf_run_transition_stop_program (transition); /* skip the rest of the grace period */

@@ -82,14 +82,14 @@ finish_leasing (InfRunTransition *transition)
       inf_run_transition_enter (transition, INF_JOB_STAGING, INF_JOB_STAGE_IDLE_TIMEOUT_US);
       inf_run_transition_act_on_held (transition, INF_JOB_ACTION_STAGE);
     }
-  else if (!run->problem)
+  else if (!run->refusal)
     inf_run_transition_end (transition, INF_JOB_OUTCOME_REPLAN, INF_ERROR_BUSY,
                             &(InfCause){ INF_CAUSE_HOSTS_BUSY });
   else
     {
       run->is_refused = TRUE;
-      inf_run_transition_end (transition, inf_retry_policy_judge_refusal (run), run->problem_code,
-                              run->problem);
+      inf_run_transition_end (transition, inf_retry_policy_judge_refusal (run), run->refusal_code,
+                              run->refusal);
     }
 }
 
@@ -116,8 +116,8 @@ refused (InfRunTransition *transition, InfJobHost *host, InfError code, const ch
     inf_job_host_note_loss (host, INF_JOB_LOSS_UNREACHABLE);
   host->in_state.has_replied = TRUE;
   host->fault = code == INF_ERROR_BUSY ? INF_JOB_FAULT_BUSY : INF_JOB_FAULT_FAILED;
-  if (code != INF_ERROR_BUSY && !run->problem)
-    inf_run_set_problem (run, code, &cause);
+  if (code != INF_ERROR_BUSY && !run->refusal)
+    inf_run_set_refusal (run, code, &cause);
 }
 
 static void

@@ -24,7 +24,7 @@ void inf_run_extend (InfRun *run, gint64 limit_us);
 
 /* Defined in inf-run-transition.c. */
 void inf_run_set_cause (InfRun *run, InfError code, const InfCause *cause);
-void inf_run_set_problem (InfRun *run, InfError code, const InfCause *cause);
+void inf_run_set_refusal (InfRun *run, InfError code, const InfCause *cause);
 void inf_job_host_note_loss (InfJobHost *host, InfJobLossKind kind);
 InfCause inf_run_describe_time_limit (const InfRun *run);
 InfCause inf_run_describe_loss (const InfRun *run, const InfJobHost *host, const InfJobLoss *loss);
@@ -62,7 +62,7 @@ void inf_run_transition_in_collecting (InfRunTransition *transition, InfJobHost 
                                        const InfJobEvent *event);
 void inf_run_transition_in_settling (InfRunTransition *transition, InfJobHost *host,
                                      const InfJobEvent *event);
-void inf_run_transition_cancel (InfRunTransition *transition, const char *text);
+void inf_run_transition_cancel (InfRunTransition *transition, InfCause *because);
 void inf_run_transition_give_up_host (InfRunTransition *transition, gboolean uses_retry);
 
 /* Defined in inf-run-suspension.c. */

@@ -19,11 +19,11 @@ inf_run_set_cause (InfRun *run, InfError code, const InfCause *cause)
 }
 
 void
-inf_run_set_problem (InfRun *run, InfError code, const InfCause *cause)
+inf_run_set_refusal (InfRun *run, InfError code, const InfCause *cause)
 {
-  inf_record_unref (run->problem);
-  run->problem = inf_cause_copy (cause);
-  run->problem_code = code;
+  inf_record_unref (run->refusal);
+  run->refusal = inf_cause_copy (cause);
+  run->refusal_code = code;
 }
 
 /* A host that stopped the job can still send the output files, so it stays in contact. */

@@ -122,7 +122,7 @@ fail_state (InfRunTransition *transition, InfJobHost *host, InfJobEventType type
            && use_free_run (transition->run))
     {
       host->fault = INF_JOB_FAULT_FAILED;
-      inf_run_set_problem (transition->run, code, &cause);
+      inf_run_set_refusal (transition->run, code, &cause);
       inf_run_transition_end (transition, INF_JOB_OUTCOME_REPLAN, code, &cause);
     }
   /* Nor does a package upgrade on this node. */
@@ -315,9 +315,9 @@ restarted (InfRunTransition *transition)
 /* Prepares a run for a node shutdown. If it has not launched, its job is planned again after the
  * restart. A running program is terminated. Collecting and settling resume later. */
 static void
-node_stopping (InfRunTransition *transition, const char *text)
+node_stopping (InfRunTransition *transition, InfCause *because)
 {
-  const InfCause cause = { INF_CAUSE_NODE_STOPPED, .detail = text };
+  const InfCause cause = { INF_CAUSE_NODE_STOPPED, .because = because };
 
   switch (transition->run->state)
     {
@@ -348,7 +348,7 @@ out_of_credits (InfRunTransition *transition, const InfJobEvent *event)
   else if (run->state <= INF_JOB_RUNNING)
     inf_run_transition_end (
         transition, can_replan ? INF_JOB_OUTCOME_REPLAN : INF_JOB_OUTCOME_FAILED,
-        INF_ERROR_NO_CREDITS, &(InfCause){ INF_CAUSE_OUT_OF_CREDITS, .detail = event->reason });
+        INF_ERROR_NO_CREDITS, &(InfCause){ INF_CAUSE_OUT_OF_CREDITS, .because = event->because });
 }
 
 /* @funded_us: untrusted; it lacks the top-ups that did not reach the host in time */
@@ -366,13 +366,13 @@ paid_time_over (InfRun *run, guint64 funded_us)
   if (lacks_credits)
     inf_run_set_cause (run, INF_ERROR_NO_CREDITS,
                        &(InfCause){ INF_CAUSE_OUT_OF_CREDITS,
-                                    .detail = "the credits reserved for the job are used up" });
+                                    .because = &(InfCause){ INF_CAUSE_RESERVATION_USED_UP } });
   else
     inf_run_set_cause (run, INF_ERROR_TIMED_OUT, &time_limit);
 }
 
 static void
-node_failed (InfRunTransition *transition, const char *text)
+node_failed (InfRunTransition *transition, const InfJobEvent *event)
 {
   /* Choosing hosts again is safe: the program has not run yet, and no new leases are requested
    * until the job can be saved to disk. */
@@ -383,8 +383,9 @@ node_failed (InfRunTransition *transition, const char *text)
   if (is_in_grace (transition->run))
     inf_run_transition_stop_program (transition);
   else if (transition->run->state <= INF_JOB_RUNNING)
-    inf_run_transition_end (transition, can_retry ? INF_JOB_OUTCOME_REPLAN : INF_JOB_OUTCOME_FAILED,
-                            INF_ERROR_FAILED, &(InfCause){ INF_CAUSE_NODE_FAILED, .detail = text });
+    inf_run_transition_end (
+        transition, can_retry ? INF_JOB_OUTCOME_REPLAN : INF_JOB_OUTCOME_FAILED, INF_ERROR_FAILED,
+        &(InfCause){ INF_CAUSE_NODE_FAILED, .detail = event->reason, .because = event->because });
 }
 
 static void
@@ -524,7 +525,7 @@ dispatch (InfRunTransition *transition, const InfJobEvent *event)
   switch (event->type)
     {
     case INF_JOB_EVENT_CANCEL_REQUESTED:
-      inf_run_transition_cancel (transition, event->reason);
+      inf_run_transition_cancel (transition, event->because);
       return;
     case INF_JOB_EVENT_RETRY_REQUESTED:
       inf_run_transition_give_up_host (transition, FALSE);
@@ -539,7 +540,7 @@ dispatch (InfRunTransition *transition, const InfJobEvent *event)
       restarted (transition);
       return;
     case INF_JOB_EVENT_NODE_STOPPING:
-      node_stopping (transition, event->reason ? event->reason : "this node was stopped");
+      node_stopping (transition, event->because ?: &(InfCause){ INF_CAUSE_SUBMITTER_STOPPED });
       return;
     case INF_JOB_EVENT_PAID_TIME_OVER:
       paid_time_over (run, event->limit_us);
@@ -552,7 +553,7 @@ dispatch (InfRunTransition *transition, const InfJobEvent *event)
       out_of_credits (transition, event);
       return;
     case INF_JOB_EVENT_NODE_FAILED:
-      node_failed (transition, event->reason);
+      node_failed (transition, event);
       return;
     default:
       record_status (run, event, transition->now_us);

@@ -153,8 +153,8 @@ struct _InfRun
   InfJobOutcome outcome;
   InfError error_code;
   InfCause *cause; /* of the outcome, or NULL */
-  InfError problem_code;
-  InfCause *problem;        /* why the first host refused the run, or NULL */
+  InfError refusal_code;
+  InfCause *refusal;        /* why the first host refused the run, or NULL */
   gboolean has_failed_exit; /* a host that then turns out to be dead becomes the cause instead */
   gboolean is_over_limit;   /* see #InfJobLoss */
   gboolean is_reclaimed;    /* likewise */

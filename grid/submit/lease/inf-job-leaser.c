@@ -145,9 +145,8 @@ accept_grant (gpointer user_data)
   /* The host is not at fault if this node lacks the credits or cannot write its ledger. */
   if (g_error_matches (error, INF_ERROR, INF_ERROR_NO_CREDITS))
     inf_run_driver_handle (
-        self->driver,
-        &(InfJobEvent){ .type = INF_JOB_EVENT_OUT_OF_CREDITS,
-                        .reason = "not enough credits: another job has reserved them" });
+        self->driver, &(InfJobEvent){ .type = INF_JOB_EVENT_OUT_OF_CREDITS,
+                                      .because = &(InfCause){ INF_CAUSE_RESERVED_MEANWHILE } });
   else if (g_error_matches (error, INF_ERROR, INF_ERROR_FAILED)
            || g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE))
     inf_run_driver_handle (self->driver, &failed);

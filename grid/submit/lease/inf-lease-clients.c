@@ -213,16 +213,16 @@ inf_lease_clients_report (InfLeaseClients *self, const InfJobEvent *event)
  * inf_lease_clients_report_loss:
  * @peer_id: ignored unless it is one of the job's hosts
  * @is_dead: %TRUE if the peer is dead, %FALSE if only the link was lost
- * @detail: (nullable): how the loss was detected
+ * @because: (nullable): how the loss was detected
  */
 void
 inf_lease_clients_report_loss (InfLeaseClients *self, const InfPeerId *peer_id, gboolean is_dead,
-                               const char *detail)
+                               InfCause *because)
 {
   InfJobEvent event = {
     .type = INF_JOB_EVENT_HOST_LOST,
     .host = peer_id,
-    .loss = { is_dead ? INF_JOB_LOSS_DEAD : INF_JOB_LOSS_UNREACHABLE, detail },
+    .loss = { is_dead ? INF_JOB_LOSS_DEAD : INF_JOB_LOSS_UNREACHABLE, .cause = because },
   };
 
   /* This node may be the one that is offline. The launcher or the collector decides. A job

@@ -34,7 +34,7 @@ GPtrArray *inf_lease_clients_list_participants (InfLeaseClients *self);
 
 void inf_lease_clients_report (InfLeaseClients *self, const InfJobEvent *event);
 void inf_lease_clients_report_loss (InfLeaseClients *self, const InfPeerId *peer_id,
-                                    gboolean is_dead, const char *detail);
+                                    gboolean is_dead, InfCause *because);
 void inf_lease_clients_report_end (InfLeaseClients *self);
 void inf_lease_clients_check_outages (InfLeaseClients *self);
 void inf_lease_clients_report_progress (InfLeaseClients *self, const char *local_text);

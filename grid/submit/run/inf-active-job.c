@@ -202,11 +202,12 @@ continue_stop (InfActiveJob *self)
 /* Prepares the job for a shutdown. Stops the programs that need this node. The job then either
  * finishes, or emits `suspended`. */
 void
-inf_active_job_stop (InfActiveJob *self, const char *reason)
+inf_active_job_stop (InfActiveJob *self, InfCauseCode because)
 {
   g_autoptr (InfActiveJob) self_ref = g_object_ref (self);
   g_autoptr (GPtrArray) runners = inf_active_job_list_runners (self);
-  const InfJobEvent event = { .type = INF_JOB_EVENT_NODE_STOPPING, .reason = reason };
+  const InfJobEvent event
+      = { .type = INF_JOB_EVENT_NODE_STOPPING, .because = &(InfCause){ because } };
 
   for (guint i = 0; i < runners->len; i++)
     {
@@ -304,8 +305,8 @@ void
 inf_active_job_follow_plan (InfActiveJob *self, InfPlan *plan)
 {
   gboolean has_new_reason = g_strcmp0 (plan->reason, self->wait_reason) != 0;
-  const InfJobEvent refusal
-      = { .type = INF_JOB_EVENT_NO_HOSTS, .problem = { .code = plan->code, .cause = plan->cause } };
+  const InfJobEvent refusal = { .type = INF_JOB_EVENT_NO_HOSTS,
+                                .obstacle = { .code = plan->code, .cause = plan->cause } };
 
   inf_set_string (&self->wait_reason, g_strdup (plan->reason));
   if (inf_plan_is_possible (plan))
@@ -332,15 +333,15 @@ inf_active_job_retry (InfActiveJob *self)
 
 /* An array stops its batches by itself. */
 void
-inf_active_job_cancel (InfActiveJob *self, const char *reason)
+inf_active_job_cancel (InfActiveJob *self, InfCauseCode because)
 {
   g_autoptr (InfActiveJob) self_ref = g_object_ref (self);
   InfJobRunner *runner = inf_active_job_get_runner (self);
 
   /* The run comes first, so that no crash leaves a cancelled job with a run that goes on. */
   if (runner)
-    inf_run_driver_cancel (runner->driver, reason);
-  inf_job_driver_cancel (self->driver, reason);
+    inf_run_driver_cancel (runner->driver, because);
+  inf_job_driver_cancel (self->driver, because);
 }
 
 static void

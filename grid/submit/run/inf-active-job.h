@@ -48,8 +48,8 @@ gboolean inf_active_job_end_run (InfActiveJob *self, InfJobRunner *runner);
 void inf_active_job_log_suspension (InfActiveJob *self);
 
 void inf_active_job_retry (InfActiveJob *self);
-void inf_active_job_cancel (InfActiveJob *self, const char *reason);
+void inf_active_job_cancel (InfActiveJob *self, InfCauseCode because);
 
 gboolean inf_active_job_is_idle (InfActiveJob *self, gboolean counts_detached);
-void inf_active_job_stop (InfActiveJob *self, const char *reason);
+void inf_active_job_stop (InfActiveJob *self, InfCauseCode because);
 void inf_active_job_suspend (InfActiveJob *self);

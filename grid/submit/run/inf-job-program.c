@@ -309,7 +309,7 @@ report_exit (InfJobProgram *self, int wait_status)
 {
   const InfEpilogue *epilogue
       = self->log ? inf_job_log_get_epilogue (self->log) : &(InfEpilogue){ 0 };
-  g_autofree char *text
+  g_autoptr (InfCause) because
       = inf_epilogue_explain (epilogue, WEXITSTATUS (wait_status),
                               find_failed_host (self->run, epilogue), self->run->hosts->len > 1);
   const InfMissingMessages *reports = self->log ? inf_job_log_get_missing (self->log) : NULL;
@@ -319,7 +319,7 @@ report_exit (InfJobProgram *self, int wait_status)
   InfJobEvent event = {
     .type = INF_JOB_EVENT_PROGRAM_EXITED,
     .exit.wait_status = wait_status,
-    .exit.detail = text,
+    .because = because,
     .exit.error_line = inf_epilogue_get_error_line (epilogue, WEXITSTATUS (wait_status)),
     .exit.last_file = inf_epilogue_get_last_file (epilogue),
     .exit.is_missing_old
@@ -499,9 +499,9 @@ inf_job_program_attach (InfJobProgram *self)
     g_ptr_array_add (clients, inf_lease_clients_need_client (self->hosts, hosts->pdata[i]));
   if (g_ptr_array_find (clients, NULL, NULL))
     {
-      inf_run_driver_handle (
-          self->driver, &(InfJobEvent){ .type = INF_JOB_EVENT_NODE_FAILED,
-                                        .reason = "a lease was lost when this node restarted" });
+      inf_run_driver_handle (self->driver,
+                             &(InfJobEvent){ .type = INF_JOB_EVENT_NODE_FAILED,
+                                             .because = &(InfCause){ INF_CAUSE_LEASE_LOST } });
       return;
     }
   inf_job_program_prepare (self, NULL, FALSE);

@@ -263,17 +263,14 @@ get_shown_state (const InfTaskTable *self, const InfTaskRow *row)
 /* Returns: why a task has failed. It borrows from the arguments, because copying a
  *   cause would take most of the time for a table of failed tasks */
 static InfCause
-explain_failure (const InfJob *job, const InfTaskRow *row, char **ret_detail,
-                 InfCause **ret_because)
+explain_failure (const InfJob *job, const InfTaskRow *row, InfCause **ret_because)
 {
   InfCause cause = { .code = INF_CAUSE_TASK_STOPPED };
 
   if (row->stop == INF_TASK_STOP_NONE)
     {
-      *ret_detail = inf_epilogue_explain (&(InfEpilogue){ 0 }, row->exit_status, NULL, FALSE);
-      cause = (InfCause){ .code = INF_CAUSE_EXITED,
-                          .status = row->exit_status,
-                          .detail = *ret_detail };
+      *ret_because = inf_epilogue_explain (&(InfEpilogue){ 0 }, row->exit_status, NULL, FALSE);
+      cause = (InfCause){ .code = INF_CAUSE_EXITED, .status = row->exit_status };
       if (!inf_epilogue_is_crash (row->exit_status))
         inf_task_line_fill_cause (row->line, &cause);
     }
@@ -323,10 +320,8 @@ inf_task_table_summarize (const InfTaskTable *table, const InfTaskRow **rows, In
   inf_task_summary_fill (summary, view);
   if (view->n_errors == 0)
     return;
-  g_autofree char *detail = NULL;
   g_autoptr (InfCause) because = NULL;
-  const InfCause cause
-      = explain_failure (table->job, rows[view->error_position], &detail, &because);
+  const InfCause cause = explain_failure (table->job, rows[view->error_position], &because);
   view->error = inf_cause_copy (&cause);
   view->error_index = inf_task_table_get_index (table, view->error_position);
 }
@@ -355,14 +350,13 @@ inf_task_table_query (const InfTaskTable *table, const InfTaskRow **rows, InfTas
       if (!inf_task_query_count (query, shown))
         continue;
       g_autofree char *value = table->values ? g_utf8_make_valid (table->values[i], -1) : NULL;
-      g_autofree char *detail = NULL;
       g_autoptr (InfCause) because = NULL;
       InfCause failure;
       InfCause *cause = NULL;
 
       if (shown == INF_ARRAY_TASK_FAILED)
         {
-          failure = explain_failure (table->job, row, &detail, &because);
+          failure = explain_failure (table->job, row, &because);
           cause = &failure;
         }
       g_autofree char *reason = format_reason (row, cause);

@@ -67,7 +67,7 @@ test_exit_is_saved_then_synced (void)
   expect_at (3 * SECOND, INF_LEASE_DO_SYNC);
   readings.now_us = 50 * INF_RETENTION_US;
   EXPECT (0, INF_LEASE_ON_TIMER);
-  SEND (INF_LEASE_ON_DISCARD, "space");
+  SEND (INF_LEASE_ON_DISCARD, &(InfCause){ INF_CAUSE_DISK_NEEDED });
   expect_at (0, INF_LEASE_DO_SETTLE | INF_LEASE_DO_FORGET | INF_LEASE_DO_REPORT_STATE);
   EXPECT (0, INF_LEASE_ON_CLOSE);
   g_assert_null (machine.end_cause);

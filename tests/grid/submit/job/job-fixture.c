@@ -158,6 +158,7 @@ job_fixture_emit_text (JobFixture *fixture, InfJobEventType type, const char *ho
                        const char *text)
 {
   InfPeerId id = job_fixture_peer (host ? host : "");
+  InfCause because = { INF_CAUSE_SYSTEM_MESSAGE, .detail = text };
   InfJobEvent event = { type, host ? &id : NULL, .exit = { 0 } };
 
   if (type == INF_JOB_EVENT_LEASED)
@@ -168,7 +169,10 @@ job_fixture_emit_text (JobFixture *fixture, InfJobEventType type, const char *ho
       event.failure.message = text;
     }
   else if (text)
-    event.reason = text;
+    {
+      event.reason = text;
+      event.because = &because;
+    }
   return job_fixture_send (fixture, event);
 }
 

@@ -10,8 +10,8 @@ impossible (JobFixture *f)
                            .remedy = INF_REMEDY_NODES, .value = 1 };
 
   return job_fixture_send (f, (InfJobEvent){ .type = INF_JOB_EVENT_NO_HOSTS,
-                                             .problem.code = INF_ERROR_NO_HOSTS,
-                                             .problem.cause = &cause });
+                                             .obstacle.code = INF_ERROR_NO_HOSTS,
+                                             .obstacle.cause = &cause });
 }
 
 static void
@@ -39,7 +39,7 @@ test_array_fails_before_it_starts (void)
   inf_job_set_spec (f.job, spec);
   job_fixture_advance (&f, INF_JOB_PLANNING);
   const InfJobEvent failure
-      = { INF_JOB_EVENT_TASKS_FAILED, .problem = { INF_ERROR_FAILED, &cause } };
+      = { INF_JOB_EVENT_TASKS_FAILED, .obstacle = { INF_ERROR_FAILED, &cause } };
   assert_actions (job_fixture_send (&f, failure), "finished");
   assert_state (&f, "failed");
 }
@@ -146,7 +146,7 @@ test_queued_job_reports_the_refusal (void)
   InfUnusableHost oak = { "oak", &mismatch };
   g_autoptr (GPtrArray) unusable = g_ptr_array_new ();
   const InfCause cause = { INF_CAUSE_TOO_MANY_RANKS, .requested = 1, .unusable = unusable };
-  InfJobEvent event = { .type = INF_JOB_EVENT_NO_HOSTS, .problem.cause = &cause };
+  InfJobEvent event = { .type = INF_JOB_EVENT_NO_HOSTS, .obstacle.cause = &cause };
 
   g_ptr_array_add (unusable, &oak);
   job_fixture_init (&f, 1, 0, TRUE);

@@ -109,7 +109,7 @@ plan (World *world)
       return;
     }
   InfError code = chance (world, 80) ? INF_ERROR_NO_HOSTS : INF_ERROR_BUSY;
-  answer_later (world, 0, (InfJobEvent){ INF_JOB_EVENT_NO_HOSTS, .problem.code = code }, NULL);
+  answer_later (world, 0, (InfJobEvent){ INF_JOB_EVENT_NO_HOSTS, .obstacle.code = code }, NULL);
 }
 
 static void

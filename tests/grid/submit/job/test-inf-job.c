@@ -175,7 +175,7 @@ test_reports_answer_and_usage (void)
 }
 
 static void
-assert_exit_reason (int status, const char *words, InfError code, const char *reason,
+assert_exit_reason (int status, const char *line, InfError code, const char *reason,
                     const char *cause)
 {
   g_auto (JobFixture) f;
@@ -184,7 +184,7 @@ assert_exit_reason (int status, const char *words, InfError code, const char *re
   job_fixture_advance (&f, INF_JOB_RUNNING);
   job_fixture_send (&f, (InfJobEvent){ .type = INF_JOB_EVENT_PROGRAM_EXITED,
                                        .exit.wait_status = status,
-                                       .exit.detail = words });
+                                       .exit.error_line = line });
   assert_actions (f.actions, "stop-meter oak ash, collect oak ash");
   job_fixture_emit (&f, INF_JOB_EVENT_COLLECTED, "oak");
   job_fixture_emit (&f, INF_JOB_EVENT_COLLECTED, "ash");
@@ -235,8 +235,8 @@ test_bad_input_has_its_own_code (void)
                       "the program rejected its input (exit status 65): "
                       "numbers.txt:3: expected an integer",
                       "{'code': <'bad-data'>, 'status': <65>,"
-                      " 'detail': <'numbers.txt:3: expected an integer'>}");
-  assert_exit_reason (74 << 8, NULL, INF_ERROR_BAD_DATA,
+                      " 'detail': <''>, 'error-line': <'numbers.txt:3: expected an integer'>}");
+  assert_exit_reason (74 << 8, INF_ERROR_BAD_DATA,
                       "the program could not read or write its files (exit status 74)",
                       "{'code': <'io-error'>, 'status': <74>, 'detail': <''>}");
 }

@@ -219,8 +219,9 @@ test_last_output_is_from_the_program (Fixture *fixture, gconstpointer data)
   add_error (fixture, frame);
   add_error (fixture, "\n[job-1:00002] 1 more process has sent help message\n");
   add_error (fixture, "srun: task 3 on ash exited with status 1\n");
-  g_autofree char *text
+  g_autoptr (InfCause) cause
       = inf_epilogue_explain (inf_job_log_get_epilogue (fixture->log), 1, "ash", TRUE);
+  g_autofree char *text = inf_cause_explain (cause, INF_CAUSE_STYLE_MESSAGE);
   g_assert_cmpstr (text, ==, "rank 3 on ash failed");
   assert_error_line (fixture, 1, "error in line 3");
 }
@@ -249,8 +250,9 @@ test_last_output_may_be_unterminated (Fixture *fixture, gconstpointer data)
   add_error (fixture, "\n  Process name: [[7,1],3]\n  Exit code:    1\n");
   add_error (fixture, frame);
   add_error (fixture, "\n");
-  g_autofree char *text
+  g_autoptr (InfCause) cause
       = inf_epilogue_explain (inf_job_log_get_epilogue (fixture->log), 1, "ash", TRUE);
+  g_autofree char *text = inf_cause_explain (cause, INF_CAUSE_STYLE_MESSAGE);
   g_assert_cmpstr (text, ==, "rank 3 on ash failed");
   assert_error_line (fixture, 1, "no mesh");
 }
