@@ -129,7 +129,7 @@ test_syntax (void)
     { "#SBATCH -n 5 --ntasks-per-gpu=2", "", "*gpus: <3>*" },
     { "#SBATCH --ntasks-per-gpu=2\n#SBATCH --gpus 2", "", "*ranks: <4>*gpus: <2>*" },
     { "#SBATCH --gres=gpu:4", "'gpus': <uint32 1>", "*gpus: <1>*" },
-    { "#SBATCH -p gpu", "", "*--partition, the GPUs of its partition*" },
+    { "#SBATCH -p gpu", "", "*--partition.*the GPUs of its partition*" },
     { "#INFINITY --gpus 2", "", "*gpus: <2>*" },
     { "#SBATCH --gres=gpu:10", "'ignore-gpus': <true>", "*}Ignored in job.sh: --gres." },
     { "#INFINITY --gpus 0", "", "*--gpus 0 works only on the command line*" },

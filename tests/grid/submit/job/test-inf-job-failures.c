@@ -549,7 +549,8 @@ test_shutdown_cancels_nothing (void)
       job_fixture_emit (&f, INF_JOB_EVENT_PROGRAM_EXITED, NULL);
       job_fixture_advance (&f, INF_JOB_FAILED);
       assert_reason (&f, "the job was interrupted: oak is rebooted");
-      assert_cause (&f, "{'code': <'node-stopped'>, 'detail': <'oak is rebooted'>}");
+      assert_cause (&f, "{'code': <'node-stopped'>, 'because': <{'code': <'system-message'>,"
+                        " 'detail': <'oak is rebooted'>}>}");
     }
 }
 

@@ -236,7 +236,7 @@ test_bad_input_has_its_own_code (void)
                       "numbers.txt:3: expected an integer",
                       "{'code': <'bad-data'>, 'status': <65>,"
                       " 'detail': <''>, 'error-line': <'numbers.txt:3: expected an integer'>}");
-  assert_exit_reason (74 << 8, INF_ERROR_BAD_DATA,
+  assert_exit_reason (74 << 8, NULL, INF_ERROR_BAD_DATA,
                       "the program could not read or write its files (exit status 74)",
                       "{'code': <'io-error'>, 'status': <74>, 'detail': <''>}");
 }
