@@ -162,6 +162,14 @@ on_list_job_range (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, const 
   return TRUE;
 }
 
+/* The reply has the same type as that of ListRange. */
+static gboolean
+on_list_job_fields (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, const char *filter,
+                    guint offset, guint limit, const char *const *keys, InfFakeNode *fake)
+{
+  return on_list_job_range (jobs, invocation, filter, offset, limit, fake);
+}
+
 static gboolean
 on_get_job (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, const char *job,
             InfFakeNode *fake)
@@ -250,7 +258,7 @@ inf_fake_node_connect_jobs (InfFakeNode *fake)
     { fake->jobs, "handle-list-tasks", G_CALLBACK (on_list_tasks) },
     { fake->jobs, "handle-list", G_CALLBACK (on_list_jobs) },
     { fake->jobs, "handle-list-range", G_CALLBACK (on_list_job_range) },
-    /* Like an older infinityd, this node lacks ListFields. */
+    { fake->jobs, "handle-list-fields", G_CALLBACK (on_list_job_fields) },
     { fake->jobs, "handle-get", G_CALLBACK (on_get_job) },
     { fake->jobs, "handle-cancel", G_CALLBACK (on_cancel) },
     { fake->jobs, "handle-list-array-tasks", G_CALLBACK (on_list_array_tasks) },

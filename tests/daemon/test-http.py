@@ -132,7 +132,7 @@ def test_jobs(node):
 
 
 def form(*parts):
-    return "".join(f"--b\r\nContent-Disposition: form-data; {field}\r\n\r\n{content}\r\n" for field, content in parts) + "--b--\r\n"
+    return "".join(f"--bb\r\nContent-Disposition: form-data; {field}\r\n\r\n{content}\r\n" for field, content in parts) + "--bb--\r\n"
 
 
 def test_arrays(node):
@@ -144,7 +144,7 @@ def test_arrays(node):
     for more, values in (({"each": "*.fa"}, ["a.fa", "b.fa"]), ({"each-line": "list"}, ["x", "y"])):
         files = [(f'name="input"; filename="{name}"', "x\ny") for name in ("b.fa", "list", "a.fa")]
         status, headers, job = node.call("POST", "/api/uploads", form(('name="spec"', json.dumps(spec | more)), *files),
-                                         Content_Type="multipart/form-data; boundary=b")
+                                         Content_Type="multipart/form-data; boundary=bb")
         assert status == 201 and job["array"]["tasks"] == 2, job
         path = headers["Location"]
         assert [task["value"] for task in node.get(f"{path}/tasks")] == values
@@ -224,15 +224,52 @@ def test_cookie(node):
 def test_invalid_uploads(node):
     spec, file = ('name="spec"', '{"program": "taskadd"}'), ('name="input"; filename="a"', "1")
     before = node.get("/api/jobs")
-    for body in ("", "--b", form(file), form(spec, spec), form(spec, ('name="input"', "1")), form(spec, file, file),
+    for body in ("", "--bb", form(file), form(spec, spec), form(spec, ('name="input"', "1")), form(spec, file, file),
                  form(spec, ('name="input"; filename=".."', "1")), form(('name="spec"', "[")), form(('name="spec"', "")),
                  form(('name="spec"', '{"program": "taskadd", "inputs": []}'), file),
                  form(('name="spec"', ""), file).replace("\r\n" * 3, "\r\n" * 2),
                  form(spec, *[file] * 2_000)):
-        node.must_fail(400, "POST", "/api/uploads", body, Content_Type="multipart/form-data; boundary=b")
+        node.must_fail(400, "POST", "/api/uploads", body, Content_Type="multipart/form-data; boundary=bb")
     node.must_fail(400, "POST", "/api/uploads", form(spec, file), Content_Type="multipart/form-data")
     node.must_fail(401, "POST", "/api/uploads", form(spec, file), token="", Cookie=log_in(node),
-                   Content_Type="multipart/form-data; boundary=b")
+                   Content_Type="multipart/form-data; boundary=bb")
+    assert node.get("/api/jobs") == before
+
+
+def test_upload_parsing(node):
+    """The tasks need more hosts than exist, so they stay queued. They are named after the files."""
+    spec = ('name="spec"', json.dumps({"program": "true", "nodes": 3, "wait-for-hosts": True, "each": "*"}))
+    kind = {"Content_Type": "multipart/form-data; boundary=bb"}
+
+    def upload(body, **headers):
+        status, answer, job = node.call("POST", "/api/uploads", body, **kind, **headers)
+        assert status == 201, job
+        names = [task["value"] for task in node.get(f"{answer['Location']}/tasks")]
+        node.call("DELETE", answer["Location"])
+        return sorted(names)
+
+    def trickle(data):
+        for i in range(len(data)):
+            time.sleep(0.001)
+            yield data[i:i + 1]
+
+    files = {"empty": "", "empty too": "", "a;b=c": "\r\n--", "größe": "\0\r", "x%22y": "--b"}
+    parts = [(f'name="input"; filename="{name}"', content) for name, content in files.items()]
+    body = form(spec, *parts).encode()
+    assert upload(body) == sorted(files)
+    assert upload(trickle(body), Content_Length=str(len(body))) == sorted(files)
+    assert upload(form(('name="input"; filename="big"', "x\r\n-" * 5_000_000), spec)) == ["big"]
+
+    before = node.get("/api/jobs")
+    invalid = [body[:length] for length in range(len(body) - len("\r\n"))]
+    invalid += [form(spec, (f'name="input"; filename="{name}"', "1")).encode("latin-1")
+                for name in ("", "../a", "/etc/passwd", "\xff", 'a\\"b', "a\nb", "a" * 5000, "a" * 100_000)]
+    invalid += [form(spec, ("", "1")), form(spec, (f'name="{"n" * 100_000}"', "1")), form(('name="spec"', "[" * 8_000_000)),
+                "-" * 8_000_000]
+    for each in invalid:
+        assert node.call("POST", "/api/uploads", each, **kind)[0] == 400, each[-200:]
+    node.must_fail(400, "POST", "/api/uploads", "{}", Content_Type="application/json")
+    node.must_fail(413, "POST", "/api/uploads", Content_Length=str(64 * 1024 * 1024 + 1), **kind)
     assert node.get("/api/jobs") == before
 
 
@@ -702,7 +739,8 @@ TESTS = (test_connections_do_not_leak, test_unauthenticated_bodies_are_discarded
          test_only_files_support_ranges, test_anonymous_clients_do_not_evict_downloads, test_long_polls_are_evicted,
          test_disconnecting_clients, test_endless_requests, test_slow_and_many_clients, test_tls, test_closed_in_mid_handshake,
          test_repeated_parameters, test_search_takes_the_stated_number_of_hashes, test_certificate_covers_the_address,
-         test_ambiguous_length, test_a_file_shrinks, test_arrays, test_a_script_gets_only_its_folder_and_its_inputs)
+         test_ambiguous_length, test_a_file_shrinks, test_arrays, test_a_script_gets_only_its_folder_and_its_inputs,
+         test_upload_parsing)
 
 
 def main():

@@ -13,13 +13,16 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* usage: describe-messages [mOFFSET | tOFFSET]...
+/* usage: describe-messages TRANSIENT [mOFFSET | tOFFSET]...
  *
  * Decodes the messages in the current directory, and prints lines of MESSAGE, FIELD and VALUE,
  * separated by tabs. The arguments locate the RPC methods and record types, many of which are
- * static, relative to inf_chat_frame_types. A missing record is first generated from its fields. */
+ * static, relative to inf_chat_frame_types. A missing record is first generated from its fields.
+ * Records are skipped if their names match the regular expression TRANSIENT. */
 
 #define PRINT(name, field, format, ...) printf ("%s\t%s\t" format "\n", name, field, __VA_ARGS__)
+
+static const char *transient_pattern;
 
 static void
 print_data (const char *name, const char *field, const void *data, gsize size)
@@ -104,6 +107,8 @@ describe_record (const InfRecordType *type)
   g_autoptr (GError) error = NULL;
   gpointer record;
 
+  if (g_regex_match_simple (transient_pattern, type->name, G_REGEX_EXTENDED, 0))
+    return;
   if (!bytes)
     {
       record = inf_record_new (type);
@@ -222,7 +227,8 @@ describe_frames (void)
 int
 main (int argc, char **argv)
 {
-  for (int i = 1; i < argc; i++)
+  transient_pattern = argv[1];
+  for (int i = 2; i < argc; i++)
     {
       gconstpointer symbol = (gconstpointer)((gintptr)inf_chat_frame_types + atol (argv[i] + 1));
 

@@ -43,12 +43,12 @@ def describe_messages(messages):
     symbols = [(name, int(address, 16)) for address, name in re.findall(r"^(\w+) [dDrR] (\w+)$", run(["nm", program]), re.M)]
     assert not (missing := set(methods) - set(dict(symbols))), f"describe-messages does not link {missing}"
     base = dict(symbols)["inf_chat_frame_types"]
+    offsets = [f"{kinds[name]}{address - base}" for name, address in symbols if name in kinds]
     described = collections.defaultdict(dict)
     with tempfile.TemporaryDirectory() as folder:
         for name, data in messages.items():
             pathlib.Path(folder, name).write_bytes(data)
-        for line in run([program, *(f"{kinds[name]}{address - base}" for name, address in symbols if name in kinds)],
-                        cwd=folder).splitlines():
+        for line in run([program, f"^({TRANSIENT.pattern})$", *offsets], cwd=folder).splitlines():
             name, field, value = line.split("\t")
             described[name][field] = value
         messages.update({path.name: path.read_bytes() for path in pathlib.Path(folder).iterdir()})

@@ -4,6 +4,8 @@
 
 /* Also limits the length of a part's header lines. */
 #define BUFFER_BYTES 16384
+/* libmicrohttpd moves all buffered bytes for each one that it skips, so it gets few at a time. */
+#define SLICE_BYTES 512
 
 struct _InfHttpForm
 {
@@ -61,8 +63,10 @@ inf_http_form_new (struct MHD_Connection *connection)
 void
 inf_http_form_add_data (InfHttpForm *self, const char *data, gsize size_bytes)
 {
-  if (self->processor && MHD_post_process (self->processor, data, size_bytes) != MHD_YES)
-    g_clear_pointer (&self->processor, MHD_destroy_post_processor);
+  for (gsize at = 0; self->processor && at < size_bytes; at += SLICE_BYTES)
+    if (MHD_post_process (self->processor, data + at, MIN (SLICE_BYTES, size_bytes - at))
+        != MHD_YES)
+      g_clear_pointer (&self->processor, MHD_destroy_post_processor);
 }
 
 /* Returns: (transfer full) (element-type InfHttpFormPart) (nullable): at least one part, or %NULL

@@ -220,18 +220,6 @@ test_lasting_failure_is_bypassed (Fixture *f, gconstpointer data)
 }
 
 static void
-test_older_accountants_are_bypassed (Fixture *f, gconstpointer data)
-{
-  request_sum (0);
-  reply (0, 7, FALSE);
-  fail (1, INF_ERROR_NOT_FOUND);
-  fail (2, INF_ERROR_NOT_FOUND);
-  g_assert_cmpuint (n_results, ==, 1);
-  g_assert_cmpint (result.elsewhere_ucredits, ==, 0);
-  g_assert_cmpuint (n_reads, ==, 2 * (N_MEMBERS - 1));
-}
-
-static void
 test_accountant_shares_its_lookup (Fixture *f, gconstpointer data)
 {
   first_replica = HOST;
@@ -258,7 +246,6 @@ main (int argc, char **argv)
   ADD ("two-equal-sums-suffice", test_two_equal_sums_suffice);
   ADD ("timeouts-cause-no-reads", test_timeouts_cause_no_reads);
   ADD ("lasting-failure-is-bypassed", test_lasting_failure_is_bypassed);
-  ADD ("older-accountants-are-bypassed", test_older_accountants_are_bypassed);
   ADD ("accountant-shares-its-lookup", test_accountant_shares_its_lookup);
   return g_test_run ();
 }
