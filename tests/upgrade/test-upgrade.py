@@ -4,11 +4,15 @@
 usage: test-upgrade.py BUILD_DIR CASE..."""
 
 import base64
+import contextlib
 import json
 import lzma
 import os
+import pathlib
+import sqlite3
 import subprocess
 import sys
+import tempfile
 import time
 
 from upgrade_grid import BUILD, HERE, HOME, STATE_DIR, SUBMIT, UpgradeGrid, describe_messages, poll, select_stable
@@ -90,6 +94,41 @@ def queued_job_stops():
         outcome = grid.sh("oak", "! infinity job wait queued 2>&1")
         assert "work/input', which is private" in outcome and "retry" in outcome, outcome
         expect(grid.sh("oak", "infinity job log queued | grep -cx 42 || true"), "0\n")
+
+
+def edit_job(folder, name, column, texts):
+    """Sets strings in a record of the jobs.db below `folder`. See set-strings.c for the keys of `texts`."""
+    path, = folder.rglob("jobs.db")
+    with contextlib.closing(sqlite3.connect(path)) as db, db, tempfile.NamedTemporaryFile(buffering=0) as record:
+        record.write(db.execute(f"SELECT {column} FROM jobs WHERE name = ?", [name]).fetchone()[0])
+        edited = subprocess.check_output([BUILD / "tests/upgrade/set-strings", record.name, *sum(texts.items(), ())])
+        db.execute(f"UPDATE jobs SET {column} = ? WHERE name = ?", [edited, name])
+
+
+def old_warnings():
+    """A job of 0.12.0 still shows its old warnings."""
+    notice = "elm has sent no bill\nthe log was truncated"
+    export_notice = "kept both versions of 'output'"
+    export_errors = "\n".join(f"cannot copy '{'long name ' * 20}{n}': Permission denied" for n in range(100))
+    checkpoint_warning = "the checkpoint files are too large to copy"
+    script_notice = "Ignored #SBATCH --mail-user."
+    with UpgradeGrid(1) as grid, tempfile.TemporaryDirectory() as name:
+        folder = pathlib.Path(name)
+        subprocess.run(["tar", "-xf", HERE / "releases/0.12.0/oak.tar.xz", "--no-same-owner", "-C", folder], check=True)
+        # The positions are those of the "stored job" in inf-decode.c.
+        edit_job(folder, "single-1", "record",
+                 {"19.0": notice, "39.3": export_notice, "39.4": export_errors, "18.12": checkpoint_warning})
+        edit_job(folder, "single-1", "findings", {"script-notice": script_notice})
+        subprocess.run(["tar", "-caf", "oak.tar.xz", *os.listdir(folder)], cwd=folder, check=True)
+        unpack(grid, folder, "oak")
+        grid.sh("oak", "infinity daemon start")
+        job = grid.query("oak", "job show single-1")
+        expect((job["state"], job["notice"], job["checkpoint-warning"], job["script-notice"]),
+               ("done", f"{notice}\n{export_notice}\n{export_errors}", checkpoint_warning, script_notice))
+        # The notice about a script is printed only when its job is submitted.
+        shown = " ".join(grid.sh("oak", "infinity job show single-1 2>&1").split())
+        for text in notice, export_notice, export_errors, checkpoint_warning:
+            assert all(line in shown for line in text.splitlines()), (text, shown)
 
 
 def results_of_attempts():
