@@ -449,12 +449,17 @@ format_outputs (const InfJobView *job, const InfResultView *result)
   for (guint i = 0; i < n_files; i++)
     size_bytes += ((InfOutputFileView *)result->outputs->pdata[i])->size_bytes;
   g_autofree char *all = inf_job_report_describe_files (n_files, size_bytes);
+  g_autofree char *folders
+      = inf_display_paths ((const char *const *)job->output_folders, job->n_output_folders);
+  bool is_copied
+      = *job->copied_to && job->delivery == INF_DELIVERY_COMPLETE && job->n_output_folders > 0;
+  /* Releases up to 0.12.0 did not count the files that they copied. */
+  if (job->n_delivered == 0 && is_copied)
+    return g_strdup_printf ("%s, copied to %s", all, folders);
   if (job->n_delivered == 0)
     return g_strdup_printf ("%s, in %s", all, kept_in);
 
   g_autofree char *copied = inf_job_report_describe_files (job->n_delivered, job->delivered_bytes);
-  g_autofree char *folders
-      = inf_display_paths ((const char *const *)job->output_folders, job->n_output_folders);
   if (job->n_delivered >= n_files)
     return g_strdup_printf ("%s, copied to %s", copied, folders);
   return g_strdup_printf ("%s, copied to %s; %u more in %s", copied, folders,
