@@ -17,7 +17,7 @@ import time
 
 from upgrade_grid import BUILD, HERE, HOME, STATE_DIR, SUBMIT, UpgradeGrid, describe_messages, poll, select_stable
 from array_grid import expect
-from lab_grid import preload
+from lab_grid import preload, run
 
 RELEASES = sorted((HERE / "releases").iterdir(), key=lambda path: [*map(int, path.name.split("."))])
 THIS, NEXT = "daemon/infinityd", "tests/upgrade/next-release"
@@ -96,13 +96,20 @@ def queued_job_stops():
         expect(grid.sh("oak", "infinity job log queued | grep -cx 42 || true"), "0\n")
 
 
-def edit_job(folder, name, column, texts):
-    """Sets strings in a record of the jobs.db below `folder`. See set-strings.c for the keys of `texts`."""
-    path, = folder.rglob("jobs.db")
-    with contextlib.closing(sqlite3.connect(path)) as db, db, tempfile.NamedTemporaryFile(buffering=0) as record:
-        record.write(db.execute(f"SELECT {column} FROM jobs WHERE name = ?", [name]).fetchone()[0])
-        edited = subprocess.check_output([BUILD / "tests/upgrade/set-strings", record.name, *sum(texts.items(), ())])
-        db.execute(f"UPDATE jobs SET {column} = ? WHERE name = ?", [edited, name])
+def start_edited_node(grid, release, **columns):
+    """Starts oak with other strings in the records of single-1. See set-strings.c for the keys of each column."""
+    with tempfile.TemporaryDirectory() as name:
+        folder = pathlib.Path(name)
+        run(["tar", "-xf", f"{HERE}/releases/{release}/oak.tar.xz", "--no-same-owner"], cwd=folder)
+        path, = folder.rglob("jobs.db")
+        with contextlib.closing(sqlite3.connect(path)) as db, db:
+            for column, texts in columns.items():
+                (folder / column).write_bytes(db.execute(f"SELECT {column} FROM jobs WHERE name = 'single-1'").fetchone()[0])
+                edited = subprocess.check_output([BUILD / "tests/upgrade/set-strings", folder / column, *sum(texts.items(), ())])
+                db.execute(f"UPDATE jobs SET {column} = ? WHERE name = 'single-1'", [edited])
+        run(["tar", "-caf", "oak.tar.xz", *os.listdir(folder)], cwd=folder)
+        unpack(grid, folder, "oak")
+    grid.sh("oak", "infinity daemon start")
 
 
 def old_warnings():
@@ -112,16 +119,10 @@ def old_warnings():
     export_errors = "\n".join(f"cannot copy '{'long name ' * 20}{n}': Permission denied" for n in range(100))
     checkpoint_warning = "the checkpoint files are too large to copy"
     script_notice = "Ignored #SBATCH --mail-user."
-    with UpgradeGrid(1) as grid, tempfile.TemporaryDirectory() as name:
-        folder = pathlib.Path(name)
-        subprocess.run(["tar", "-xf", HERE / "releases/0.12.0/oak.tar.xz", "--no-same-owner", "-C", folder], check=True)
+    with UpgradeGrid(1) as grid:
         # The positions are those of the "stored job" in inf-decode.c.
-        edit_job(folder, "single-1", "record",
-                 {"19.0": notice, "39.3": export_notice, "39.4": export_errors, "18.12": checkpoint_warning})
-        edit_job(folder, "single-1", "findings", {"script-notice": script_notice})
-        subprocess.run(["tar", "-caf", "oak.tar.xz", *os.listdir(folder)], cwd=folder, check=True)
-        unpack(grid, folder, "oak")
-        grid.sh("oak", "infinity daemon start")
+        start_edited_node(grid, "0.12.0", findings={"script-notice": script_notice},
+                          record={"19.0": notice, "39.3": export_notice, "39.4": export_errors, "18.12": checkpoint_warning})
         job = grid.query("oak", "job show single-1")
         expect((job["state"], job["notice"], job["checkpoint-warning"], job["script-notice"]),
                ("done", f"{notice}\n{export_notice}\n{export_errors}", checkpoint_warning, script_notice))
@@ -129,6 +130,16 @@ def old_warnings():
         shown = " ".join(grid.sh("oak", "infinity job show single-1 2>&1").split())
         for text in notice, export_notice, export_errors, checkpoint_warning:
             assert all(line in shown for line in text.splitlines()), (text, shown)
+
+
+def old_delivery():
+    """A job of 0.11.0 has its warnings in its run, and has not counted the files that it copied."""
+    with UpgradeGrid(1) as grid:
+        start_edited_node(grid, "0.11.0", record={"16.38": "no checkpoint", "16.39": "no bill", "35.0": "/data", "35.3": "a conflict"})
+        job = grid.query("oak", "job show single-1")
+        expect((job["checkpoint-warning"], job["notice"]), ("no checkpoint", "no bill\na conflict"))
+        shown = grid.sh("oak", "infinity job show single-1")
+        assert "1 file, 3 B, copied to /data" in shown, shown
 
 
 def results_of_attempts():
