@@ -159,7 +159,7 @@ test_libraries (void)
   grid_assert_prints (grid, "infinity run --dry-run --no-software ./mpich; echo $?",
                       "*linked with MPICH*125\n");
   grid_assert_prints (grid, "infinity run ./plain; echo $?",
-                      "*needs libfoo.so.3, which cannot be found on this machine*125\n");
+                      "*needs libfoo.so.3, which cannot be found on this node*125\n");
   grid_assert_prints (grid, "infinity run --no-software --host ash --no-project ./origin; echo $?",
                       "*libfoo.so.3: cannot open shared object*127\n");
   grid_assert_prints (grid, "infinity run -q --no-project -i libfoo.so.3 ./origin; echo $?", "0\n");

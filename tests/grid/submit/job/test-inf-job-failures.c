@@ -634,7 +634,8 @@ exit_with_missing (JobFixture *f, int status, gint64 run_us)
 static const char *
 end_search (JobFixture *f, InfJobEventType type, gboolean is_installed)
 {
-  InfJobEvent added = { type, .added = { (const char *const *)f->run->missing, "use --with" } };
+  InfJobEvent added = { type, .added = { (const char *const *)f->run->missing,
+                                         "timed out searching for missing software" } };
   InfJobEvent not_added
       = { type, .not_added = { &(InfCause){ INF_CAUSE_SEARCH_TIMEOUT }, NULL, is_installed } };
 
@@ -682,7 +683,7 @@ test_upgrade_is_not_an_attempt (void)
     }
   g_assert_cmpuint (f.job->attempt, ==, 1);
   assert_actions (end_search (&f, INF_JOB_EVENT_SOFTWARE_NOT_ADDED, TRUE), "save");
-  assert_reason (&f, "cannot send the job's files: use --with");
+  assert_reason (&f, "cannot send the job's files: timed out searching for missing software");
 }
 
 static void
@@ -694,7 +695,8 @@ test_late_failure_gets_advice (void)
   exit_with_missing (&f, 127 << 8, G_TIME_SPAN_MINUTE + 1);
   g_assert_false (inf_retry_policy_can_add_software (f.run));
   assert_actions (end_search (&f, INF_JOB_EVENT_SOFTWARE_NOT_ADDED, TRUE), "save");
-  assert_reason (&f, "the program exited with status 127; use --with");
+  assert_reason (&f,
+                 "the program exited with status 127; timed out searching for missing software");
 }
 
 static void
