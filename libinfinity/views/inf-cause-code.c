@@ -22,7 +22,8 @@ static const char *const code_names[INF_N_CAUSES + 1] = {
 };
 
 const char *const inf_severity_names[] = { "", "note", "warning", "error", NULL };
-static const char *const topic_names[] = { "", "submission", "software", "checkpoint", NULL };
+static const char *const topic_names[]
+    = { "", "submission", "software", "checkpoint", "routine", NULL };
 
 static const InfField unusable_host_fields[] = {
   { "name", INF_STRING (InfUnusableHost, name) },
@@ -82,6 +83,7 @@ const InfField inf_cause_fields[N_FIELDS] = {
                   .flags = ANY | INF_FIELD_SANITIZED },
   [PATHS] = { "paths", INF_STRV (InfCause, paths), .max = G_MAXINT32, .flags = ANY },
   [MORE_PATHS] = { "paths-more", INF_UINT32 (InfCause, n_more_paths), .flags = ANY },
+  [TARGETS] = { "targets", INF_STRV (InfCause, targets), .max = G_MAXINT32 },
   [JOB] = { "job", INF_STRING (InfCause, job) },
   [DIRECTORY] = { "directory", INF_STRING (InfCause, directory) },
   [OTHER_DIRECTORY] = { "other-directory", INF_STRING (InfCause, other_directory) },

@@ -46,6 +46,7 @@ typedef enum
   LAST_FILE,
   PATHS,
   MORE_PATHS,
+  TARGETS,
   JOB,
   DIRECTORY,
   OTHER_DIRECTORY,
@@ -62,10 +63,12 @@ typedef enum
  * @plural: (nullable): for several paths, or for several `found` if the code has no paths
  * @alternative: (nullable): replaces @text; see wants_alternative()
  * @remedy: for a cause that names none
- * @shell_remedy: (nullable): the line for a terminal that follows a notice. Its fields are quoted
+ * @shell_remedy: (nullable): the line for a terminal that follows a notice. Its fields are quoted.
+ *   {file} is a placeholder for one of the paths
  * @severity: set for notices only
  * @may_come_from_host: whether #INF_HOST_CAUSE accepts the code
  * @list_kind: (nullable): the name of its paths in `notice-lists`, if that is not @name
+ * @export_key: (nullable): the key of an export report that has its paths
  * @help: (nullable): for the manual, what @text doesn't say
  *
  * One code. The rows are in causes/.
@@ -83,6 +86,7 @@ typedef struct
   InfTopic topic;
   bool may_come_from_host;
   const char *list_kind;
+  const char *export_key;
   const char *help;
 } InfCauseRow;
 

@@ -3,6 +3,7 @@
 #include "common/inf-hint.h"
 #include "common/inf-quantity.h"
 #include "common/inf-sanitize.h"
+#include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/views/inf-cause-code.h"
 
 #include <glib/gi18n.h>
@@ -41,6 +42,7 @@ wants_alternative (const InfCause *cause)
     case INF_CAUSE_HOST_STOPPED: /* such a host still provides its output files */
       return !describe_phase (cause);
     case INF_CAUSE_HOST_SILENT: /* such a host is online */
+    case INF_CAUSE_NOT_RETRIEVED:
       return cause->then != NULL;
     case INF_CAUSE_RESERVED_BY_JOB:
     case INF_CAUSE_SLOTS_HELD:
@@ -111,18 +113,32 @@ count_paths (const InfCause *cause)
 static char *
 format_path (const char *path)
 {
-  g_autofree char *abbreviated = inf_display_path (path);
+  bool is_outside = g_str_has_prefix (path, INF_JOB_FOLDER_OUTSIDE "/");
+  g_autofree char *abbreviated
+      = inf_display_path (is_outside ? path + strlen (INF_JOB_FOLDER_OUTSIDE) : path);
 
   return inf_sanitize_path (abbreviated);
+}
+
+static char *
+format_link (const char *path, const char *target)
+{
+  g_autofree char *shown_path = format_path (path);
+  g_autofree char *shown_target = format_path (target);
+
+  /* Translators: a symbolic link and its target */
+  return g_strdup_printf (_ ("%s (to %s)"), shown_path, shown_target);
 }
 
 static char *
 format_paths (const InfCause *cause)
 {
   g_auto (GStrv) shown = g_new0 (char *, INF_DISPLAY_MAX_NAMES + 1);
+  guint n_targets = g_strv_length (cause->targets);
 
   for (guint i = 0; i < INF_DISPLAY_MAX_NAMES && cause->paths[i]; i++)
-    shown[i] = format_path (cause->paths[i]);
+    shown[i] = i < n_targets ? format_link (cause->paths[i], cause->targets[i])
+                             : format_path (cause->paths[i]);
   return inf_display_names ((const char *const *)shown, count_paths (cause));
 }
 
@@ -176,12 +192,14 @@ quote (const char *word)
   return is_plain ? g_strdup (word) : g_shell_quote (word);
 }
 
-/* A shell expands "~/" only outside quotes. */
+/* A shell expands "~/" only outside quotes. Without a @directory, the user chooses one. */
 static char *
 quote_directory (const char *directory)
 {
   g_autofree char *shown = inf_display_path (directory);
 
+  if (!*directory)
+    return g_strdup ("DIR");
   if (g_str_equal (shown, directory))
     return quote (directory);
   if (strlen (shown) <= strlen ("~/"))
@@ -190,17 +208,24 @@ quote_directory (const char *directory)
   return g_strconcat ("~/", rest, NULL);
 }
 
+/* Returns whether a command needs "--" before the paths of @cause. */
+static bool
+has_option_like_path (const InfCause *cause)
+{
+  for (char **path = cause->paths; *path; path++)
+    if (**path == '-')
+      return true;
+  return false;
+}
+
 /* Returns: (transfer full): the paths as the last arguments of a command, or a placeholder if there
  *   are many */
 static char *
 quote_paths (const InfCause *cause)
 {
   g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
-  bool has_option_like = false;
 
-  for (char **path = cause->paths; *path; path++)
-    has_option_like |= **path == '-';
-  if (has_option_like)
+  if (has_option_like_path (cause))
     g_strv_builder_add (builder, "--");
   if (count_paths (cause) > INF_DISPLAY_MAX_NAMES)
     g_strv_builder_add (builder, "FILE…");
@@ -223,6 +248,8 @@ quote_field (const InfCause *cause, InfCauseField index, InfCauseStyle style)
     return quote_paths (cause);
   if (index == DIRECTORY || index == OTHER_DIRECTORY)
     return quote_directory (index == DIRECTORY ? cause->directory : cause->other_directory);
+  if (index == OTHER && !*cause->other)
+    return g_strdup ("");
   g_autofree char *text = format_field (cause, index, style);
   return quote (text);
 }
@@ -262,6 +289,10 @@ append_template (GString *text, const char *template, const InfCause *cause, Inf
     {
       if (i % 2 == 0)
         g_string_append (text, parts[i]);
+      else if (!*parts[i])
+        g_string_append (text, "{}");
+      else if (g_str_equal (parts[i], "file"))
+        g_string_append (text, has_option_like_path (cause) ? "-- FILE" : "FILE");
       else if (g_str_equal (parts[i], "count"))
         g_string_append_printf (text, "%" G_GUINT64_FORMAT, count_paths (cause));
       else
@@ -375,7 +406,9 @@ make_sentence (const InfCause *cause, const char *prefix, const char *text)
     return g_strdup ("");
   const char *rest = *prefix || starts_with_field (cause) ? text : g_utf8_next_char (text);
   g_autofree char *initial = g_utf8_strup (text, rest - text);
-  gboolean has_end = strchr (".!?", text[strlen (text) - 1]) != NULL;
+  /* The user would copy a period together with the path. */
+  bool ends_with_path = g_str_has_suffix (get_template (cause), "{other-directory}");
+  gboolean has_end = ends_with_path || strchr (".!?", text[strlen (text) - 1]) != NULL;
 
   return g_strconcat (prefix, initial, rest, has_end ? "" : ".", NULL);
 }
@@ -391,7 +424,7 @@ inf_cause_format_shell_remedy (const InfCause *notice)
     return notice->because ? inf_cause_format_shell_remedy (notice->because) : g_strdup ("");
   append_template (line, template, notice, INF_CAUSE_STYLE_MESSAGE, quote_field);
   /* A file name must not start a line of its own. */
-  return g_strconcat (INF_HINT, g_strdelimit (line->str, "\n", '?'), NULL);
+  return g_strconcat (INF_HINT, g_strdelimit (g_strchomp (line->str), "\n", '?'), NULL);
 }
 
 static char *

@@ -27,6 +27,7 @@ typedef enum
   INF_TOPIC_SUBMISSION,
   INF_TOPIC_SOFTWARE,
   INF_TOPIC_CHECKPOINT,
+  INF_TOPIC_ROUTINE, /* only scripts get it */
 } InfTopic;
 
 typedef struct _InfCause InfCause;
@@ -44,6 +45,7 @@ typedef struct _InfCause InfCause;
  * @unusable: (element-type InfUnusableHost): the rejected hosts; for a job, only the first few
  * @paths: untrusted; the files that a notice is about, or its hosts or software
  * @n_more_paths: how many were left out of @paths
+ * @targets: untrusted; if @paths are links, where each leads
  * @job: the name of the job, for a command
  * @text: the English message of an earlier release
  * @remedy: replaces the usual remedy for @code. It may apply to the program or path @program
@@ -94,6 +96,7 @@ struct _InfCause
 
   char **paths;
   guint32 n_more_paths;
+  char **targets;
   const char *job;
   const char *directory;
   const char *other_directory;

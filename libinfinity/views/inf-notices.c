@@ -63,12 +63,16 @@ inf_notices_add_abridged (GPtrArray *notices, const GPtrArray *others)
     {
       InfCause abridged = *(const InfCause *)others->pdata[i];
       char *first[INF_DISPLAY_MAX_NAMES + 1] = {};
+      char *first_targets[INF_DISPLAY_MAX_NAMES + 1] = {};
       guint n_paths = g_strv_length (abridged.paths);
       guint n_kept = MIN (n_paths, INF_DISPLAY_MAX_NAMES);
 
       for (guint k = 0; k < n_kept; k++)
         first[k] = abridged.paths[k];
+      for (guint k = 0; k < n_kept && abridged.targets[k]; k++)
+        first_targets[k] = abridged.targets[k];
       abridged.paths = first;
+      abridged.targets = first_targets;
       abridged.n_more_paths += n_paths - n_kept;
       inf_notices_add (notices, &abridged);
     }

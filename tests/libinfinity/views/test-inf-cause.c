@@ -151,7 +151,8 @@ check_template (const InfCauseRow *row, const char *template)
 
   for (guint i = 1; i < g_strv_length (parts); i += 2)
     {
-      bool is_known = g_str_equal (parts[i], "count") || g_str_equal (parts[i], "phase");
+      bool is_known
+          = g_strv_contains ((const char *[]){ "", "count", "file", "phase", NULL }, parts[i]);
 
       for (const InfCauseField *field = row->fields; *field != CODE; field++)
         is_known |= g_str_equal (parts[i], inf_cause_fields[*field].name);
