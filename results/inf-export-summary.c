@@ -1,7 +1,6 @@
 #include "results/inf-export-summary.h"
 
 #include "libinfinity/spec/inf-job-folder.h"
-#include "results/inf-result-notice.h"
 #include "results/inf-result-path.h"
 
 #include <string.h>
@@ -80,6 +79,15 @@ inf_export_links_add_output (GPtrArray *links, const InfTreeEntry *link)
                         inf_result_path_get_job_path (target + 1));
 }
 
+void
+inf_export_summary_add (InfExportSummary *report, const char *job_path, InfExportNote note,
+                        InfExportReason reason)
+{
+  g_ptr_array_add (report->paths[note], g_strdup (job_path));
+  if (reason != INF_REASON_USUAL)
+    g_hash_table_insert (report->reasons, g_strdup (job_path), GUINT_TO_POINTER (reason));
+}
+
 InfExportReason
 inf_export_summary_get_reason (const InfExportSummary *report, const char *job_path)
 {
@@ -111,34 +119,4 @@ inf_export_summary_is_complete (const InfExportSummary *report)
     if (report->paths[i]->len > 0)
       return FALSE;
   return TRUE;
-}
-
-/* Returns: (transfer floating): an #InfExportView */
-GVariant *
-inf_export_summary_to_variant (const InfExportSummary *report)
-{
-  g_autoptr (InfResultNotice) notice = inf_result_notice_new (NULL);
-
-  inf_result_notice_add_export (notice, report, INF_EXPORT_REPLACED, INF_EXPORT_FAILED);
-  const InfExportView view = {
-    .is_complete = inf_export_summary_is_complete (report),
-    .notice = notice->text->str,
-    .notice_lists = notice->lists,
-    .replaced = (char **)report->paths[INF_EXPORT_REPLACED]->pdata,
-    .appended = (char **)report->paths[INF_EXPORT_APPENDED]->pdata,
-    .rebuilt = (char **)report->paths[INF_EXPORT_REBUILT]->pdata,
-    .refused = (char **)report->paths[INF_EXPORT_REFUSED]->pdata,
-    .not_executable = (char **)report->paths[INF_EXPORT_NOT_EXECUTABLE]->pdata,
-    .withheld = (char **)report->paths[INF_EXPORT_WITHHELD]->pdata,
-    .outside = (char **)report->paths[INF_EXPORT_OUTSIDE]->pdata,
-    .conflicts = (char **)report->paths[INF_EXPORT_CONFLICT]->pdata,
-    .protected = (char **)report->paths[INF_EXPORT_PROTECTED]->pdata,
-    .blocked = (char **)report->paths[INF_EXPORT_BLOCKED]->pdata,
-    .failed = (char **)report->paths[INF_EXPORT_FAILED]->pdata,
-    .deleted = (char **)report->deleted->pdata,
-    .not_deleted = (char **)report->not_deleted->pdata,
-    .disabled_links = report->disabled_links,
-    .enabled_links = report->enabled_links,
-  };
-  return inf_record_to_variant (&inf_export_view_type, &view);
 }

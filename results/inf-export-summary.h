@@ -44,6 +44,7 @@ typedef enum
   INF_REASON_DISPENSABLE,    /* it is withheld without a note */
   INF_REASON_TOOL_STATE,     /* of %INF_EXPORT_OUTSIDE; see inf_result_folders_is_tool_state() */
   INF_REASON_OFFERED,        /* likewise; the user is asked instead of told */
+  INF_REASON_ROUTINE,        /* of %INF_EXPORT_REPLACED; nothing of the user's is gone */
   INF_REASON_WORKING_LINK,   /* of %INF_EXPORT_CONFLICT */
   INF_REASON_IN_ENVIRONMENT, /* this and the rest are for %INF_EXPORT_WITHHELD */
   INF_REASON_CACHE_STAMP,
@@ -106,10 +107,11 @@ void inf_export_links_add (GPtrArray *links, const char *job_path, const char *t
 void inf_export_links_add_output (GPtrArray *links, const InfTreeEntry *link);
 const char *inf_export_get_shown_path (const char *job_path);
 
+void inf_export_summary_add (InfExportSummary *report, const char *job_path, InfExportNote note,
+                             InfExportReason reason);
 InfExportReason inf_export_summary_get_reason (const InfExportSummary *report,
                                                const char *job_path);
 void inf_export_summary_set_offered (InfExportSummary *report, GHashTable *job_paths);
 gboolean inf_export_summary_is_complete (const InfExportSummary *report);
-GVariant *inf_export_summary_to_variant (const InfExportSummary *report);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfExportSummary, inf_export_summary_free)

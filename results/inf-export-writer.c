@@ -135,10 +135,19 @@ is_original (InfExportWriter *self, const InfExportItem *item, const InfObject *
          && !inf_provenance_is_delivered (provenance, path);
 }
 
-/* Copies the local file or link that @item replaces into the result.
+/* Returns whether @item only adds lines to its local file. */
+static bool
+only_appends (const InfExportItem *item)
+{
+  return item->facts.local == INF_LOCAL_SENT
+         && inf_output_rule_is_appended (item->facts.version, item->input);
+}
+
+/* Copies the local file or link that @item replaces into the result, and decides whether that is
+ * worth a message.
  * @unsynced: receives the copy */
 static gboolean
-back_up (InfExportWriter *self, const InfExportItem *item, InfCopy *copy, InfTree *unsynced,
+back_up (InfExportWriter *self, InfExportItem *item, InfCopy *copy, InfTree *unsynced,
          GError **error)
 {
   int result_fd = self->session->result_fd;
@@ -167,8 +176,11 @@ back_up (InfExportWriter *self, const InfExportItem *item, InfCopy *copy, InfTre
     old.object = item->input->object;
   else if (!inf_result_file_hash (fd, &old.object, error))
     return FALSE;
-  return inf_result_backup_save (result_fd, &old, is_original (self, item, &old.object), fd, copy,
-                                 unsynced, error);
+
+  gboolean is_users = is_original (self, item, &old.object);
+  if (!is_users || only_appends (item))
+    item->decision.reason = INF_REASON_ROUTINE;
+  return inf_result_backup_save (result_fd, &old, is_users, fd, copy, unsynced, error);
 }
 
 /* Saves the old versions of all @items, before the destination is locked. */
@@ -179,7 +191,7 @@ back_up_all (InfExportWriter *self, GPtrArray *items, GError **error)
 
   for (guint i = 0; i < items->len; i++)
     {
-      const InfExportItem *item = items->pdata[i];
+      InfExportItem *item = items->pdata[i];
       g_autoptr (GError) local = NULL;
 
       if (item->decision.note != INF_EXPORT_REPLACED)

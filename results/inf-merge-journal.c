@@ -53,6 +53,7 @@ static const InfField output_fields[] = {
   { "note", INF_UINT32 (Output, merge.note), .max = INF_EXPORT_N_NOTES - 1 },
   { "exported", INF_RECORD (Output, merge.exported, inf_object_type) },
   { "needs-backup", INF_BOOLEAN (Output, merge.needs_backup) },
+  { "routine", INF_BOOLEAN (Output, merge.is_routine), .flags = INF_FIELD_OPTIONAL },
 };
 static const InfRecordType output_type = { "merged output", INF_FIELDS (Output, output_fields) };
 

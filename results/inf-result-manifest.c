@@ -1,6 +1,8 @@
 #include "results/inf-result-manifest.h"
 
 #include "libinfinity/spec/inf-job-name.h"
+#include "libinfinity/views/inf-cause-code.h"
+#include "libinfinity/views/inf-missing-cause.h"
 
 #include <string.h>
 
@@ -182,9 +184,40 @@ const InfRecordType inf_result_output_types[] = {
   [INF_ENTRY_LINK] = { "output", INF_FIELDS (Output, link_fields), .check = set_kind },
 };
 
+static GVariant *
+pack_code (const InfField *field, gconstpointer member)
+{
+  const InfCause *cause = *(InfCause *const *)member;
+
+  if (!cause)
+    return g_variant_new_string ("");
+  if (cause->code == INF_CAUSE_STORED_TEXT)
+    return g_variant_new_string (cause->text);
+  return g_variant_new_string (inf_cause_rows[cause->code].name);
+}
+
+/* Releases before 0.13.0 stored a text in place of the code. */
+static gboolean
+unpack_code (const InfField *field, gpointer member, GVariant *value, GError **error)
+{
+  const InfCause stored = { INF_CAUSE_STORED_TEXT, .text = g_variant_get_string (value, NULL) };
+  g_autoptr (GVariant) cause = g_variant_ref_sink (g_variant_new_parsed ("{'code': %v}", value));
+
+  *(InfCause **)member = inf_cause_from_variant (cause) ?: inf_cause_copy (&stored);
+  return TRUE;
+}
+
+static void
+clear_code (const InfField *field, gpointer member)
+{
+  inf_record_unref (*(InfCause **)member);
+}
+
+static const InfFieldType code_field = { "s", pack_code, unpack_code, clear_code };
+
 static const InfField missing_fields[] = {
   { "path", INF_STRING (Missing, path) },
-  { "reason", INF_STRING (Missing, reason) },
+  { "reason", INF_MEMBER (Missing, cause, code_field, INF_IS (Missing, cause, InfCause *)) },
   { "host", PEER (Missing, host) },
 };
 const InfRecordType inf_result_missing_type
@@ -371,13 +404,12 @@ inf_result_manifest_add_output (InfResultManifest *manifest, const InfTreeEntry 
 /**
  * inf_result_manifest_add_missing:
  * @path: relative to the job's folder
- * @reason: why the file was not retrieved, for display
  *
  * Records an output file that could not be copied back from @host.
  */
 void
 inf_result_manifest_add_missing (InfResultManifest *manifest, const char *path,
-                                 const InfPeerId *host, const char *reason)
+                                 const InfPeerId *host, InfMissingReason reason)
 {
   manifest->n_missing++;
   if (manifest->missing->len >= INF_RESULT_MANIFEST_MAX_MISSING)
@@ -385,7 +417,7 @@ inf_result_manifest_add_missing (InfResultManifest *manifest, const char *path,
   InfResultManifestMissing *missing = inf_record_new (&inf_result_missing_type);
   inf_set_string (&missing->path, g_strdup (path));
   missing->host = *host;
-  inf_set_string (&missing->reason, g_strdup (reason));
+  missing->cause = inf_missing_cause_new (reason);
   g_ptr_array_add (manifest->missing, missing);
 }
 

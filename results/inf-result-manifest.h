@@ -4,6 +4,7 @@
 #include "common/record/inf-record.h"
 #include "discovery/identity/inf-peer-id.h"
 #include "libinfinity/spec/inf-file-list.h"
+#include "libinfinity/views/inf-cause.h"
 #include "results/inf-result-folder.h"
 
 #include <glib.h>
@@ -51,6 +52,7 @@ typedef struct
   guint note;            /* an #InfExportNote */
   InfObject exported;    /* the version in the destination; for a link, the hash of its target */
   gboolean needs_backup; /* @exported is not just an intermediate version of this attempt */
+  gboolean is_routine;   /* every export with @note has had %INF_REASON_ROUTINE */
 } InfResultMergeState;
 
 /**
@@ -75,7 +77,7 @@ typedef struct
  * InfResultManifestMissing:
  * @path: relative to the job's folder
  * @host: the host that had the file
- * @reason: why the file was not retrieved, for display
+ * @cause: why the file was not retrieved
  *
  * An output file that could not be copied back from its host.
  */
@@ -83,7 +85,7 @@ typedef struct
 {
   char *path;
   InfPeerId host;
-  char *reason;
+  InfCause *cause;
 } InfResultManifestMissing;
 
 /**
@@ -205,7 +207,7 @@ const InfResultManifestOutput *inf_result_manifest_find_output (const InfResultM
                                                                 const char *path);
 gboolean inf_result_manifest_has_below (const InfResultManifest *manifest, const char *path);
 void inf_result_manifest_add_missing (InfResultManifest *manifest, const char *path,
-                                      const InfPeerId *host, const char *reason);
+                                      const InfPeerId *host, InfMissingReason reason);
 
 char *inf_result_manifest_to_json (const InfResultManifest *manifest);
 InfResultManifest *inf_result_manifest_from_json (const char *text, gssize size_bytes,

@@ -1287,8 +1287,7 @@ add_file (InfResultMerger *self, const InfTreeEntry *file, GError **error)
 static void
 add_missing (InfResultMerger *self, const char *path, InfMissingReason reason)
 {
-  inf_result_manifest_add_missing (self->manifest, path, &self->change->host,
-                                   inf_missing_reason_to_text (reason));
+  inf_result_manifest_add_missing (self->manifest, path, &self->change->host, reason);
 }
 
 static gboolean
@@ -1730,7 +1729,8 @@ add_earlier_notes (InfResultMerger *self, InfExportSummary *report, const InfTre
       const char *job_path = inf_result_path_get_job_path (output->entry.path);
 
       if (output->merge.note != INF_EXPORT_NO_NOTE)
-        g_ptr_array_add (report->paths[output->merge.note], g_strdup (job_path));
+        inf_export_summary_add (report, job_path, output->merge.note,
+                                output->merge.is_routine ? INF_REASON_ROUTINE : INF_REASON_USUAL);
       if (!output->stays_in_result)
         inf_output_folders_add (report, self->manifest, job_path, &output->entry);
       /* The exported version is unknown if the user had the same link already. */

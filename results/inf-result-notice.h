@@ -1,38 +1,16 @@
 #pragma once
 
-#include "results/inf-export-summary.h"
+#include "libinfinity/views/inf-notices.h"
 #include "results/inf-result-manifest.h"
 
-/**
- * InfResultNotice:
- * @text: one message per line, each of which a hint may follow. It has no final newline
- * @lists: (element-type InfNoticeListView): the files of each message, which names only a few
- *
- * Warns the submitter about anything unexpected in a result. Each function adds nothing if there is
- * nothing to report.
- */
-typedef struct
-{
-  GString *text;
-  GPtrArray *lists;
-} InfResultNotice;
+/* Each function adds the notices about one aspect of a result to @notices, if there are any. */
 
-InfResultNotice *inf_result_notice_new (const char *text);
-void inf_result_notice_free (InfResultNotice *notice);
-
-void inf_result_notice_add (InfResultNotice *notice, const char *format, ...) G_GNUC_PRINTF (2, 3);
-void inf_result_notice_add_missing (InfResultNotice *notice, const InfResultManifest *manifest,
-                                    gboolean has_lost_data);
-void inf_result_notice_add_unexported (InfResultNotice *notice, const InfResultManifest *manifest,
+void inf_result_notice_add_missing (GPtrArray *notices, const InfResultManifest *manifest);
+void inf_result_notice_add_unexported (GPtrArray *notices, const InfResultManifest *manifest,
                                        const char *folder, GHashTable *offered);
-GPtrArray *inf_result_notice_list_failed (const InfResultManifest *manifest);
-void inf_result_notice_add_limit (InfResultNotice *notice, const InfResultManifest *manifest);
-gboolean inf_result_notice_add_merged (InfResultNotice *notice, const InfResultManifest *manifest,
+void inf_result_notice_add_limit (GPtrArray *notices, const InfResultManifest *manifest);
+gboolean inf_result_notice_add_merged (GPtrArray *notices, const InfResultManifest *manifest,
                                        const char *folder);
-void inf_result_notice_add_patterns (InfResultNotice *notice, const InfResultManifest *manifest);
-void inf_result_notice_add_export (InfResultNotice *notice, const InfExportSummary *report,
-                                   InfExportNote first, InfExportNote last);
-char *inf_result_notice_format_export (const InfExportSummary *report, InfExportNote first,
-                                       InfExportNote last);
+void inf_result_notice_add_patterns (GPtrArray *notices, const InfResultManifest *manifest);
 
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfResultNotice, inf_result_notice_free)
+GPtrArray *inf_result_notice_list_failed (const InfResultManifest *manifest);

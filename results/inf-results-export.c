@@ -110,14 +110,36 @@ means_delivered (InfExportNote note)
   return note <= INF_EXPORT_NOT_EXECUTABLE;
 }
 
+/* Returns whether an earlier export of this job has replaced a file of the user's with the output.
+ */
+static bool
+has_replaced_original (const InfResultMergeState *merge)
+{
+  return merge->note == INF_EXPORT_REPLACED && !merge->is_routine;
+}
+
+static bool
+is_routine (InfExportNote note, InfExportReason reason)
+{
+  return note == INF_EXPORT_NO_NOTE || note == INF_EXPORT_APPENDED || reason == INF_REASON_ROUTINE;
+}
+
 /* Updates the state of an output after an export.
  * @entry: the output as it is in the destination */
 static void
-note_export (InfResultMergeState *merge, const InfTreeEntry *entry, InfExportNote note)
+note_export (InfResultMergeState *merge, const InfTreeEntry *entry, InfExportNote note,
+             InfExportReason reason)
 {
   /* That a file was replaced is still worth reporting after later changes. */
-  if (note != INF_EXPORT_NO_NOTE || !means_delivered (merge->note))
-    merge->note = note;
+  bool keeps_note = has_replaced_original (merge)
+                        ? is_routine (note, reason)
+                        : note == INF_EXPORT_NO_NOTE && means_delivered (merge->note);
+
+  if (!keeps_note)
+    {
+      merge->note = note;
+      merge->is_routine = reason == INF_REASON_ROUTINE;
+    }
   if (!means_delivered (note))
     {
       merge->state = INF_OUTPUT_DEFERRED;
@@ -138,7 +160,7 @@ update_merge_state (Export *export, const InfExportItem *item)
       merge->state = INF_OUTPUT_DEFERRED;
       return;
     }
-  note_export (merge, &item->output.entry, item->decision.note);
+  note_export (merge, &item->output.entry, item->decision.note, item->decision.reason);
   if (item->decision.note == INF_EXPORT_REPLACED)
     merge->needs_backup = FALSE;
   if (item->facts.local != INF_LOCAL_SAME || item->facts.local_is_superseded)
@@ -185,10 +207,11 @@ report_item (Export *export, const InfExportItem *item)
   gboolean is_in_place
       = item->decision.action != INF_EXPORT_ACTION_NONE || item->facts.local == INF_LOCAL_SAME;
 
-  g_ptr_array_add (report->paths[item->decision.note], g_strdup (item->facts.path));
-  if (item->decision.reason != INF_REASON_USUAL)
-    g_hash_table_insert (report->reasons, g_strdup (item->facts.path),
-                         GUINT_TO_POINTER (item->decision.reason));
+  if (has_replaced_original (item->merge)
+      && is_routine (item->decision.note, item->decision.reason))
+    inf_export_summary_add (report, item->facts.path, INF_EXPORT_REPLACED, INF_REASON_USUAL);
+  else
+    inf_export_summary_add (report, item->facts.path, item->decision.note, item->decision.reason);
   if (is_in_place && means_delivered (item->decision.note))
     inf_output_folders_add (report, &export->session->manifest, item->facts.path,
                             &item->output.entry);
@@ -332,7 +355,7 @@ inf_results_export_merged (InfResults *results, const InfResultManifest *manifes
       InfResultManifestOutput *output = outputs->pdata[i];
 
       g_ptr_array_add (report->paths[INF_EXPORT_FAILED], g_strdup (output->entry.path));
-      note_export (&output->merge, &output->entry, INF_EXPORT_FAILED);
+      note_export (&output->merge, &output->entry, INF_EXPORT_FAILED, INF_REASON_USUAL);
     }
   return report;
 }

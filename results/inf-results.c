@@ -19,7 +19,8 @@
 /* Each job has one folder. The folder counts as a result once it has a manifest, which is
  * written last. Until then, inf-result-merger.c adds to it. */
 
-#define NOTICE_LISTS INF_JOB_PATH_OWN_PREFIX "notice-lists"
+#define NOTICES INF_JOB_PATH_OWN_PREFIX "notices"
+#define OLD_NOTICE_LISTS INF_JOB_PATH_OWN_PREFIX "notice-lists" /* before 0.13.0 */
 #define UNDELIVERED INF_JOB_PATH_OWN_PREFIX "undelivered"
 /* Large enough for the maximum number of outputs with long names. */
 #define MAX_MANIFEST_SIZE_BYTES (256 * 1024 * 1024)
@@ -267,39 +268,59 @@ read_file (int dir_fd, const char *name, GError **error)
   return g_bytes_new_take (g_steal_pointer (&data), size);
 }
 
-/* Saves the #InfNoticeListView records of a finished result. They can be too long for its job. */
+typedef struct
+{
+  GPtrArray *notices;
+} SavedNotices;
+
+static const InfField notices_field = { "notices", INF_NOTICES (SavedNotices, notices) };
+
+/* Saves the notices of a finished result. Their paths can be too many for its job. */
 gboolean
-inf_results_save_notice_lists (InfResults *results, const char *name, const GPtrArray *lists,
-                               GError **error)
+inf_results_save_notices (InfResults *results, const char *name, GPtrArray *notices, GError **error)
 {
   g_autofree char *folder = inf_results_get_path (results, name);
-  g_autofree char *path = g_build_filename (folder, NOTICE_LISTS, NULL);
+  g_autofree char *path = g_build_filename (folder, NOTICES, NULL);
+  g_autofree char *old_path = g_build_filename (folder, OLD_NOTICE_LISTS, NULL);
 
-  if (lists->len == 0)
+  g_unlink (old_path);
+  if (notices->len == 0)
     {
       g_unlink (path);
       return TRUE;
     }
-  g_autoptr (GVariant) value
-      = g_variant_ref_sink (inf_record_list_to_variant (&inf_notice_list_view_type, lists));
+  g_autoptr (GVariant) value = inf_field_get (&notices_field, &(SavedNotices){ notices });
   return g_file_set_contents (path, g_variant_get_data (value), (gssize)g_variant_get_size (value),
                               error);
 }
 
-/* Returns: (transfer full): what inf_results_save_notice_lists() has saved, or an empty list */
+/* Returns: (transfer full): the content of the file, or an empty array if it cannot be read */
+static GVariant *
+read_array (int dir_fd, const char *name, const char *type)
+{
+  g_autoptr (GBytes) bytes = dir_fd >= 0 ? read_file (dir_fd, name, NULL) : NULL;
+
+  if (!bytes)
+    bytes = g_bytes_new (NULL, 0);
+  return g_variant_ref_sink (g_variant_new_from_bytes (G_VARIANT_TYPE (type), bytes, FALSE));
+}
+
+/* Returns: (transfer full): what inf_results_save_notices() has saved, or an empty list */
 GPtrArray *
-inf_results_load_notice_lists (InfResults *results, const char *name)
+inf_results_load_notices (InfResults *results, const char *name)
 {
   g_autofree char *folder = inf_results_get_path (results, name);
   inf_autofd int dir_fd = open (folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  g_autoptr (GBytes) bytes = dir_fd >= 0 ? read_file (dir_fd, NOTICE_LISTS, NULL) : NULL;
+  g_autoptr (GVariant) value = read_array (dir_fd, NOTICES, "aa{sv}");
+  g_autoptr (GVariant) old_value = read_array (dir_fd, OLD_NOTICE_LISTS, "a(sas)");
+  g_autoptr (GPtrArray) old_lists
+      = inf_record_list_from_variant (&inf_notice_list_view_type, old_value, NULL);
+  SavedNotices saved = { inf_record_list_new () };
 
-  if (!bytes)
-    return inf_record_list_new ();
-  g_autoptr (GVariant) value
-      = g_variant_ref_sink (g_variant_new_from_bytes (G_VARIANT_TYPE ("a(sas)"), bytes, FALSE));
-  return inf_record_list_from_variant (&inf_notice_list_view_type, value, NULL)
-             ?: inf_record_list_new ();
+  inf_field_set (&notices_field, &saved, value, NULL);
+  if (old_lists)
+    inf_notices_add_stored_lists (saved.notices, old_lists);
+  return saved.notices;
 }
 
 static gboolean

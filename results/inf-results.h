@@ -26,9 +26,9 @@ gboolean inf_results_add_log (InfResults *results, const char *name, const char 
                               GError **error);
 gboolean inf_results_finish (InfResults *results, const char *name,
                              const InfResultManifest *manifest, GError **error);
-gboolean inf_results_save_notice_lists (InfResults *results, const char *name,
-                                        const GPtrArray *lists, GError **error);
-GPtrArray *inf_results_load_notice_lists (InfResults *results, const char *name);
+gboolean inf_results_save_notices (InfResults *results, const char *name, GPtrArray *notices,
+                                   GError **error);
+GPtrArray *inf_results_load_notices (InfResults *results, const char *name);
 
 GStrv inf_results_list (InfResults *results, GError **error);
 InfResultManifest *inf_results_load (InfResults *results, const char *name, GError **error);

@@ -8,7 +8,6 @@
 #include "client-app/jobs/inf-node-card.h"
 #include "client-app/jobs/inf-result-download.h"
 #include "client-app/jobs/inf-result-panel.h"
-#include "common/inf-hint.h"
 #include "widgets/inf-closures.h"
 #include "widgets/inf-property.h"
 
@@ -52,13 +51,6 @@ struct _InfJobPage
 };
 
 G_DEFINE_FINAL_TYPE (InfJobPage, inf_job_page, ADW_TYPE_BIN)
-
-/* A job's notice includes that of its result. */
-static char *
-choose_notice (InfJobPage *self, const char *of_job, const char *of_result)
-{
-  return inf_hint_remove (*of_job ? of_job : of_result);
-}
 
 /* A sweep that needs no attention leads with its plot. Otherwise the state comes first, and then
  * the results, unless the tasks have a plot, or an error to read. */
@@ -326,7 +318,6 @@ inf_job_page_class_init (InfJobPageClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, gallery);
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, state);
   inf_closures_bind (widget_class);
-  gtk_widget_class_bind_template_callback (widget_class, choose_notice);
   gtk_widget_class_bind_template_callback (widget_class, on_result_changed);
   gtk_widget_class_bind_template_callback (widget_class, show_all_nodes);
   gtk_widget_class_bind_template_callback (widget_class, inf_result_download_cancel);

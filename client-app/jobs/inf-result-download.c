@@ -57,87 +57,15 @@ static const InfField derived[] = {
   { "status", INF_STRING (InfResultDownload, status) },
 };
 
-/* Returns: (transfer full): a line for each #InfLinkView */
-static char **
-format_links (const GPtrArray *links)
-{
-  char **lines = g_new0 (char *, links->len + 1);
-
-  for (guint i = 0; i < links->len; i++)
-    {
-      const InfLinkView *link = links->pdata[i];
-
-      lines[i] = g_strdup_printf ("%s → %s", link->name, link->target);
-    }
-  return lines;
-}
-
-/* Lists the files that Results1.Export replaced or left out, with a paragraph for each reason.
- * Returns %NULL if there are none. */
+/* Returns: (transfer full) (nullable): a paragraph for each notice that is not routine */
 static char *
 format_report (const InfExportView *report)
 {
-  const GPtrArray *notices = report->notice_lists;
-  g_auto (GStrv) links = format_links (report->disabled_links);
-  const struct
-  {
-    char **paths;
-    const char *heading;
-  } lists[] = {
-    { report->conflicts, N_ ("The new versions of these files have the job’s name in their names, "
-                             "because different files already exist:") },
-    { report->protected, N_ ("These programs or scripts already exist and were not replaced:") },
-    { report->blocked, N_ ("These files conflict with an existing link, folder, or file:") },
-    { report->failed, N_ ("These files could not be written:") },
-    { inf_notice_lists_find (notices, "withheld-unsent"),
-      N_ ("These files are in folders that were not sent, and remain in the result:") },
-    { inf_notice_lists_find (notices, "withheld-code"),
-      N_ ("For safety, these new scripts remain in the result:") },
-    { inf_notice_lists_find (notices, "withheld-hidden"),
-      N_ ("For safety, these hidden files remain in the result:") },
-    { inf_notice_lists_find (notices, "withheld-dash"),
-      N_ ("These names start with a dash, so the files remain in the result:") },
-    { inf_notice_lists_find (notices, "withheld-environment"),
-      N_ ("These changes to an environment’s software remain in the result:") },
-    { inf_notice_lists_find (notices, "withheld-marker"),
-      N_ ("These files would change what later jobs send, and remain in the result:") },
-    { inf_notice_lists_find (notices, "withheld-cache"),
-      N_ ("These cached results depend on a copy of their code, and remain in the result:") },
-    { report->refused, N_ ("Version control files and “.Rprofile” are never saved:") },
-    { report->rebuilt,
-      N_ ("The job rebuilt these programs. The new versions remain in the result:") },
-    { report->appended, N_ ("The job’s new lines were appended to these files:") },
-    { report->outside, N_ ("These files were written outside the job’s folders, and remain in the "
-                           "result:") },
-    { report->not_executable, N_ ("These files were saved without execute permission:") },
-    { links, N_ ("For safety, these links are disabled, and work only in later jobs:") },
-    { report->replaced, N_ ("These files were replaced. The old versions are in the result’s "
-                            "“replaced-inputs” folder:") },
-    { report->deleted, N_ ("The job deleted these earlier outputs. They are now in the result’s "
-                           "“replaced-inputs” folder:") },
-    { report->not_deleted,
-      N_ ("The job deleted or renamed these files, but they were left in place:") },
-  };
-  const guint max_listed = INF_DISPLAY_MAX_NAMES;
-  g_autoptr (GString) text = g_string_new (NULL);
+  g_autofree char *text
+      = inf_notices_explain (report->notices, INF_TOPIC_OUTCOME, INF_CAUSE_STYLE_SENTENCE);
+  g_auto (GStrv) lines = g_strsplit (text, "\n", -1);
 
-  for (guint i = 0; i < G_N_ELEMENTS (lists); i++)
-    {
-      char **paths = lists[i].paths;
-      guint n_paths = paths ? g_strv_length (paths) : 0;
-
-      if (n_paths == 0)
-        continue;
-      g_string_append_printf (text, "%s%s", text->len > 0 ? "\n\n" : "", _ (lists[i].heading));
-      for (guint k = 0; k < MIN (n_paths, max_listed); k++)
-        g_string_append_printf (text, "\n%s", paths[k]);
-      if (n_paths <= max_listed)
-        continue;
-      g_string_append_c (text, '\n');
-      g_string_append_printf (text, ngettext ("and %u more", "and %u more", n_paths - max_listed),
-                              n_paths - max_listed);
-    }
-  return text->len > 0 ? g_strdup (text->str) : NULL;
+  return *text ? g_strjoinv ("\n\n", lines) : NULL;
 }
 
 static void export_files (InfResultDownload *self, gboolean replaces);
@@ -158,7 +86,7 @@ show_report (InfResultDownload *self, const InfExportView *report, const char *t
 
   adw_message_dialog_add_response (dialog, "close", _ ("_Close"));
   adw_message_dialog_set_default_response (dialog, "close");
-  if (report->conflicts[0])
+  if (inf_export_view_has_conflicts (report))
     {
       adw_message_dialog_add_response (dialog, "replace", _ ("_Replace"));
       adw_message_dialog_set_response_appearance (dialog, "replace", ADW_RESPONSE_DESTRUCTIVE);

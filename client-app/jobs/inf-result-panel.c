@@ -12,33 +12,13 @@
 
 G_DEFINE_FINAL_TYPE (InfJobResult, inf_job_result, INF_TYPE_ITEM)
 
-/* Returns: (nullable): the first missing file, preferring one that is not a scratch file. Only
- * files in temporary directories have absolute paths. */
-static const InfMissingOutputView *
-find_missing_output (const GPtrArray *missing)
-{
-  for (guint i = 0; i < missing->len; i++)
-    if (!g_path_is_absolute (((InfMissingOutputView *)missing->pdata[i])->name))
-      return missing->pdata[i];
-  return missing->len > 0 ? missing->pdata[0] : NULL;
-}
-
-/* One line for each problem. */
+/* The job's notices report any missing files. */
 static char *
 format_warning (InfJobResult *self)
 {
-  const InfMissingOutputView *first = find_missing_output (self->view.missing);
-  guint n_missing = MIN (self->view.n_missing, G_MAXUINT);
   GString *text = g_string_new (self->error);
 
-  if (n_missing > 0)
-    g_string_append_printf (
-        g_string_append_c (text, '\n'),
-        /* Translators: a number, the name of the first such file, and the reason */
-        ngettext ("%u output file could not be downloaded (%s: %s).",
-                  "%u output files could not be downloaded (%s: %s).", n_missing),
-        n_missing, first ? first->name : "", first ? first->reason : "");
-  else if (!self->view.is_complete && self->has_files)
+  if (!self->view.is_complete && self->view.n_missing == 0 && self->has_files)
     g_string_append_printf (text, "\n%s",
                             _ ("The job did not finish, so its output files may be incomplete."));
   return g_strchug (g_string_free (text, FALSE));

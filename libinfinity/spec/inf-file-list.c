@@ -133,23 +133,6 @@ inf_file_list_add_missing (InfFileList *list, const char *path, InfMissingReason
   g_ptr_array_add (list->missing, file);
 }
 
-const char *
-inf_missing_reason_to_text (InfMissingReason reason)
-{
-  static const char *const texts[INF_N_MISSING_REASONS] = {
-    [INF_MISSING_LINK] = "symbolic link has an unsupported target, such as 'a/../b'",
-    [INF_MISSING_TEMPORARY] = "discarded with the temporary directory",
-    [INF_MISSING_SPECIAL] = "not a regular file or directory",
-    [INF_MISSING_UNREADABLE] = "not readable",
-    [INF_MISSING_NAME] = "name is reserved or not printable UTF-8",
-    [INF_MISSING_DEEP] = "nested too deeply",
-    [INF_MISSING_MANY] = "too many files",
-  };
-
-  g_return_val_if_fail ((guint)reason < INF_N_MISSING_REASONS, NULL);
-  return texts[reason];
-}
-
 /* Returns: whether the link at the job path @path stays inside the job folder, and its untrusted
  *   @target has only safe names */
 gboolean

@@ -75,7 +75,6 @@ InfTreeEntry *inf_file_list_add (InfFileList *list, const char *path, InfEntryKi
 void inf_file_list_add_missing (InfFileList *list, const char *path, InfMissingReason reason);
 void inf_file_list_set_parent_time (InfFileList *list, const char *path, gint64 mtime_unix_ns);
 void inf_file_list_copy_parent_times (InfFileList *list, const InfFileList *from, const char *path);
-const char *inf_missing_reason_to_text (InfMissingReason reason);
 
 gboolean inf_link_target_is_safe (const char *path, const char *target);
 char *inf_link_target_clean (const char *target);

@@ -1,14 +1,5 @@
 #include "libinfinity/views/inf-notice-list.h"
 
-static const InfField notice_list_fields[] = {
-  { "kind", INF_STRING (InfNoticeListView, kind),
-    .help = "Which message it is, such as withheld-hidden or changed" },
-  { "names", INF_STRV (InfNoticeListView, names), .max = G_MAXINT32,
-    .help = "All that the message counts" },
-};
-const InfRecordType inf_notice_list_view_type
-    = { "list of a notice", INF_FIELDS (InfNoticeListView, notice_list_fields) };
-
 /**
  * inf_notice_lists_add:
  * @lists: (element-type InfNoticeListView): from inf_record_list_new()
@@ -35,18 +26,4 @@ inf_notice_lists_add_all (GPtrArray *lists, const GPtrArray *others)
 {
   for (guint i = 0; i < others->len; i++)
     g_ptr_array_add (lists, inf_record_ref (others->pdata[i]));
-}
-
-/* Returns: (transfer none) (nullable): the names in the first of @lists that is of @kind */
-char **
-inf_notice_lists_find (const GPtrArray *lists, const char *kind)
-{
-  for (guint i = 0; i < lists->len; i++)
-    {
-      const InfNoticeListView *list = lists->pdata[i];
-
-      if (g_str_equal (list->kind, kind))
-        return list->names;
-    }
-  return NULL;
 }

@@ -1,5 +1,7 @@
 #include "libinfinity/views/inf-result-view.h"
 
+#include "libinfinity/views/inf-cause-code.h"
+
 const char *const inf_result_check_names[] = { "verified", "changed", "missing", NULL };
 
 static const InfField output_file_fields[] = {
@@ -40,6 +42,8 @@ static const InfField result_fields[] = {
     .help = "The files that were not retrieved; may be truncated" },
   { "missing-count", INF_UINT64 (InfResultView, n_missing),
     .help = "The number of missing files, without a job script's scratch files" },
+  { "notices", INF_NOTICES (InfResultView, notices),
+    .help = "As for its job, when that ended. A list of results has only those in 'notice'" },
   { "notice", INF_STRING (InfResultView, notice),
     .help = "A warning about output patterns that match no file, or empty" },
   { "notice-lists", INF_LIST (InfResultView, notice_lists, inf_notice_list_view_type),
@@ -66,46 +70,109 @@ static const InfField link_fields[] = {
 };
 const InfRecordType inf_link_view_type = { "symbolic link", INF_FIELDS (InfLinkView, link_fields) };
 
+static bool
+belongs_to_key (const InfCause *notice, const char *key)
+{
+  return g_strcmp0 (inf_cause_rows[notice->code].export_key, key) == 0;
+}
+
+static GVariant *
+pack_paths (const InfField *field, gconstpointer member)
+{
+  const GPtrArray *notices = *(const GPtrArray *const *)member;
+  GVariantBuilder builder = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE_STRING_ARRAY);
+
+  for (guint i = 0; notices && i < notices->len; i++)
+    {
+      const InfCause *notice = notices->pdata[i];
+
+      if (!belongs_to_key (notice, field->name))
+        continue;
+      for (char **path = notice->paths; *path; path++)
+        g_variant_builder_add (&builder, "s", *path);
+    }
+  return g_variant_builder_end (&builder);
+}
+
+static GVariant *
+pack_links (const InfField *field, gconstpointer member)
+{
+  const GPtrArray *notices = *(const GPtrArray *const *)member;
+  GVariantBuilder builder = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(ss)"));
+
+  for (guint i = 0; notices && i < notices->len; i++)
+    {
+      const InfCause *notice = notices->pdata[i];
+
+      if (!belongs_to_key (notice, field->name))
+        continue;
+      for (guint k = 0; notice->paths[k] && notice->targets[k]; k++)
+        g_variant_builder_add (&builder, "(ss)", notice->paths[k], notice->targets[k]);
+    }
+  return g_variant_builder_end (&builder);
+}
+
+static gboolean
+skip_value (const InfField *field, gpointer member, GVariant *value, GError **error)
+{
+  return TRUE;
+}
+
+/* Keys for scripts, which are never decoded. */
+static const InfFieldType paths_field = { "as", pack_paths, skip_value };
+static const InfFieldType links_field = { NULL, pack_links, skip_value, .is_record_list = TRUE };
+#define FROM_NOTICES(kind) INF_MEMBER (InfExportView, whole_notices, kind, TRUE)
+
 static const InfField export_fields[] = {
   { "complete", INF_BOOLEAN (InfExportView, is_complete),
     .help = "Whether there was no conflict or failure" },
+  { "notices", INF_NOTICES (InfExportView, notices), .help = "As for a job" },
   { "notice", INF_STRING (InfExportView, notice),
-    .help = "The lists below as messages, one per line" },
+    .help = "Those that are not routine, in English, one per line" },
   { "notice-lists", INF_LIST (InfExportView, notice_lists, inf_notice_list_view_type),
     .help = "The files of each message" },
-  { "replaced", INF_STRV (InfExportView, replaced),
+  { "replaced", FROM_NOTICES (paths_field),
     .help = "Files and links that were overwritten; the old versions are in the result's "
             "replaced-inputs/" },
-  { "appended", INF_STRV (InfExportView, appended),
+  { "appended", FROM_NOTICES (paths_field),
     .help = "Files to which the job's new lines were appended" },
-  { "rebuilt", INF_STRV (InfExportView, rebuilt),
+  { "rebuilt", FROM_NOTICES (paths_field),
     .help = "Not copied because the job rebuilt the user's own program" },
-  { "refused", INF_STRV (InfExportView, refused),
+  { "refused", FROM_NOTICES (paths_field),
     .help = "Version control files and .Rprofile; never copied" },
-  { "not-executable", INF_STRV (InfExportView, not_executable),
-    .help = "Copied without the execute permission" },
-  { "withheld", INF_STRV (InfExportView, withheld),
+  { "not-executable", FROM_NOTICES (paths_field), .help = "Copied without the execute permission" },
+  { "withheld", FROM_NOTICES (paths_field),
     .help = "Hidden files, new scripts and files in unsent folders; copied only if named" },
-  { "outside", INF_STRV (InfExportView, outside),
+  { "outside", FROM_NOTICES (paths_field),
     .help = "Outputs outside the destination and the job's input folders, which were not copied" },
-  { "conflicts", INF_STRV (InfExportView, conflicts),
+  { "conflicts", FROM_NOTICES (paths_field),
     .help = "Written under a name with the job's name, because a different file exists" },
-  { "protected", INF_STRV (InfExportView, protected),
+  { "protected", FROM_NOTICES (paths_field),
     .help = "Not copied because a different script exists" },
-  { "blocked", INF_STRV (InfExportView, blocked),
+  { "blocked", FROM_NOTICES (paths_field),
     .help = "Not copied because a link, directory or file is in the way" },
-  { "failed", INF_STRV (InfExportView, failed), .help = "Could not be written" },
-  { "deleted", INF_STRV (InfExportView, deleted),
+  { "failed", FROM_NOTICES (paths_field), .help = "Could not be written" },
+  { "deleted", FROM_NOTICES (paths_field),
     .help = "Earlier outputs that the job deleted; now in the result's replaced-inputs/" },
-  { "not-deleted", INF_STRV (InfExportView, not_deleted),
+  { "not-deleted", FROM_NOTICES (paths_field),
     .help = "Other inputs that the job deleted; left in place" },
-  { "disabled-links", INF_LIST (InfExportView, disabled_links, inf_link_view_type),
+  { "disabled-links", FROM_NOTICES (links_field), .record = &inf_link_view_type,
     .help = "Symbolic links that work only in later jobs" },
-  { "enabled-links", INF_LIST (InfExportView, enabled_links, inf_link_view_type),
+  { "enabled-links", FROM_NOTICES (links_field), .record = &inf_link_view_type,
     .help = "Symbolic links that were named, and now work" },
 };
 const InfRecordType inf_export_view_type
     = { "export report", INF_FIELDS (InfExportView, export_fields), INF_RECORD_DICTIONARY };
+
+/* Returns whether an export that overwrites files would copy more. */
+bool
+inf_export_view_has_conflicts (const InfExportView *view)
+{
+  for (guint i = 0; i < view->notices->len; i++)
+    if (belongs_to_key (view->notices->pdata[i], "conflicts"))
+      return true;
+  return false;
+}
 
 static const InfField offered_output_fields[] = {
   { "path", INF_STRING (InfOfferedOutputView, path), .help = "Absolute; a host has chosen it" },

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "common/record/inf-record.h"
-#include "libinfinity/views/inf-notice-list.h"
+#include "libinfinity/views/inf-notice-list-view.h"
 
 /**
  * InfResultCheck:
@@ -47,6 +47,7 @@ typedef struct
   GPtrArray *missing; /* of InfMissingOutputView */
   guint64 n_missing;
   guint64 size_bytes;
+  GPtrArray *notices;
   const char *notice;
   GPtrArray *notice_lists; /* of InfNoticeListView */
   gboolean has_originals;
@@ -69,23 +70,10 @@ typedef struct
 typedef struct
 {
   gboolean is_complete;
+  GPtrArray *notices; /* abridged */
   const char *notice;
-  GPtrArray *notice_lists; /* of InfNoticeListView */
-  char **replaced;
-  char **appended;
-  char **rebuilt;
-  char **refused;
-  char **not_executable;
-  char **withheld;
-  char **outside;
-  char **conflicts;
-  char **protected;
-  char **blocked;
-  char **failed;
-  char **deleted;
-  char **not_deleted;
-  GPtrArray *disabled_links; /* of InfLinkView */
-  GPtrArray *enabled_links;  /* of InfLinkView */
+  GPtrArray *notice_lists;        /* of InfNoticeListView */
+  const GPtrArray *whole_notices; /* fill the other keys; NULL in a decoded view */
 } InfExportView;
 
 typedef struct
@@ -119,6 +107,8 @@ extern const InfRecordType inf_offered_output_view_type, inf_output_offer_view_t
     inf_output_delivery_view_type;
 extern const InfRecordType inf_output_file_view_type, inf_missing_output_view_type,
     inf_result_view_type, inf_output_check_view_type, inf_link_view_type, inf_export_view_type;
+
+bool inf_export_view_has_conflicts (const InfExportView *view);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfResultView, inf_record_unref)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfExportView, inf_record_unref)

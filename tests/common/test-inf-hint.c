@@ -30,10 +30,6 @@ static const struct
   /* Only the command line submits a job that waits for the outputs of another. */
   { "grid/submit/inf-job-dependencies.c", "infinity results " },
   { "grid/submit/inf-job-dependencies.c", "if you trust them" },
-  /* The code puts these into a hint. */
-  { "results/inf-result-notice.c", "run: infinity results " },
-  { "results/inf-result-notice.c", " --to " },
-  { "results/inf-result-notice.c", "--array 1-10%1" },
   /* These are commands: of a job's Git stub, in a log of changes, or to administer the system. */
   { "grid/submit/inputs/inf-git-stub.c", "" },
   { "daemon/api/ops/inf-ops-remote.c", " --%s %s" },

@@ -2,9 +2,9 @@
 #include "common/inf-fd.h"
 #include "common/inf-tree.h"
 #include "results/inf-append-journal.h"
+#include "results/inf-export-notices.h"
 #include "results/inf-output-filter.h"
 #include "results/inf-output-folders.h"
-#include "results/inf-result-notice.h"
 #include "tests/results/result-builder.h"
 
 #include <fcntl.h>
@@ -402,8 +402,10 @@ test_commands_are_quoted (Fixture *f, gconstpointer data)
 {
   add_changed_input (f, "$(evil).sh", "old", 0644);
   export(f, NULL, FALSE);
+  g_autoptr (GPtrArray) notices = inf_record_list_new ();
+  inf_export_notices_add (notices, f->report);
   g_autofree char *notice
-      = inf_result_notice_format_export (f->report, INF_EXPORT_REPLACED, INF_EXPORT_FAILED);
+      = inf_notices_explain (notices, INF_TOPIC_OUTCOME, INF_CAUSE_STYLE_TERMINAL);
   g_assert_true (
       g_str_has_suffix (notice, "run: infinity results job --to to --force '$(evil).sh'"));
 }

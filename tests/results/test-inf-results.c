@@ -268,7 +268,7 @@ test_keeps_links_and_empty_directories (Fixture *f, gconstpointer data)
   add_directory (f, f->oak, "empty");
   add_link (f, f->ash, "runs/latest", "1");
   add_directory (f, f->ash, "runs");
-  inf_result_manifest_add_missing (f->manifest, "socket", &f->oak->peer_id, "no file");
+  inf_result_manifest_add_missing (f->manifest, "socket", &f->oak->peer_id, INF_MISSING_SPECIAL);
   finish (f);
   assert_checks (f, "empty verified, runs/1/.state verified, runs/latest verified, ");
   g_autoptr (InfResultManifest) loaded = inf_results_load (f->results, "job-1", &error);

@@ -2,6 +2,7 @@
 #include "grid/submit/result/inf-job-delivery.h"
 #include "results/inf-output-folders.h"
 
+#include "results/inf-export-notices.h"
 #include <sys/statvfs.h>
 
 /* These operations read or delete whole files, so they run in a thread. */

@@ -375,8 +375,9 @@ GVariant *
 inf_view_describe_job_in_full (InfNode *node, InfJob *job)
 {
   InfResults *results = inf_node_get_storage (node)->results;
-  g_autoptr (GPtrArray) notice_lists
-      = inf_job_is_finished (job) ? inf_results_load_notice_lists (results, job->name) : NULL;
+  g_autoptr (GPtrArray) notices
+      = inf_job_is_finished (job) ? inf_results_load_notices (results, job->name) : NULL;
+  g_autoptr (GPtrArray) notice_lists = notices ? inf_notice_list_views_new (notices) : NULL;
 
   return describe_job (node, job, &inf_job_view_type, notice_lists);
 }

@@ -25,8 +25,9 @@ list_missing (const InfResultManifest *manifest)
     {
       const InfResultManifestMissing *missing = manifest->missing->pdata[i];
       g_autofree char *host = name_host (manifest, &missing->host);
+      g_autofree char *text = inf_cause_explain (missing->cause, INF_CAUSE_STYLE_MESSAGE);
       inf_record_list_add (list, &inf_missing_output_view_type,
-                           &(InfMissingOutputView){ missing->path, missing->reason, host });
+                           &(InfMissingOutputView){ missing->path, text, host });
     }
   return list;
 }
@@ -54,17 +55,24 @@ list_outputs (const InfResultManifest *manifest)
   return list;
 }
 
+/* @saved: the notices in the result's folder; none for a list of results */
 static GVariant *
-describe_manifest (InfNode *node, const InfResultManifest *manifest, GPtrArray *notice_lists,
+describe_manifest (InfNode *node, const InfResultManifest *manifest, const GPtrArray *saved,
                    char **undelivered)
 {
   InfResults *results = inf_node_get_storage (node)->results;
   g_autoptr (GPtrArray) outputs = list_outputs (manifest), missing = list_missing (manifest);
   g_autofree char *path = inf_results_get_path (results, manifest->job_name);
-  g_autoptr (InfResultNotice) notice = inf_result_notice_new (NULL);
+  g_autoptr (GPtrArray) notice_lists = inf_notice_list_views_new (saved);
+  g_autoptr (GPtrArray) unmatched = inf_record_list_new ();
+  g_autoptr (GPtrArray) notices = inf_record_list_new ();
   guint64 n_missing = manifest->n_missing - manifest->n_temporary;
 
-  inf_result_notice_add_patterns (notice, manifest);
+  inf_result_notice_add_patterns (unmatched, manifest);
+  inf_notices_add_abridged (notices, saved);
+  inf_notices_add_abridged (notices, unmatched);
+  g_autofree char *text
+      = inf_notices_explain (unmatched, INF_TOPIC_OUTCOME, INF_CAUSE_STYLE_TERMINAL);
   const InfResultView view = {
     .name = manifest->job_name,
     .job = manifest->job_id,
@@ -76,7 +84,8 @@ describe_manifest (InfNode *node, const InfResultManifest *manifest, GPtrArray *
     .outputs = outputs,
     .missing = missing,
     .n_missing = n_missing,
-    .notice = notice->text->str,
+    .notices = notices,
+    .notice = text,
     .notice_lists = notice_lists,
     .has_originals = inf_results_has_originals (results, manifest->job_name),
     .has_undelivered = g_strv_contains ((const char *const *)undelivered, manifest->job_name)
@@ -98,6 +107,7 @@ inf_view_list_results (InfNode *node, guint limit, char **undelivered, GError **
   InfResults *results = inf_node_get_storage (node)->results;
   g_auto (GVariantBuilder) builder = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
   g_auto (GStrv) names = inf_results_list (results, error);
+  g_autoptr (GPtrArray) none = inf_record_list_new ();
 
   if (!names)
     return NULL;
@@ -107,7 +117,7 @@ inf_view_list_results (InfNode *node, guint limit, char **undelivered, GError **
       g_autoptr (InfResultManifest) manifest = inf_results_load (results, names[i], &skipped);
       if (manifest)
         g_variant_builder_add_value (&builder,
-                                     describe_manifest (node, manifest, NULL, undelivered));
+                                     describe_manifest (node, manifest, none, undelivered));
       else if (inf_error_is_not_found (skipped)) /* it may just have been removed */
         g_info ("%s", skipped->message);
       else
@@ -131,6 +141,6 @@ inf_view_describe_result (InfNode *node, const char *name, char **undelivered, G
 
   if (!manifest)
     return NULL;
-  g_autoptr (GPtrArray) notice_lists = inf_results_load_notice_lists (results, name);
-  return describe_manifest (node, manifest, notice_lists, undelivered);
+  g_autoptr (GPtrArray) notices = inf_results_load_notices (results, name);
+  return describe_manifest (node, manifest, notices, undelivered);
 }

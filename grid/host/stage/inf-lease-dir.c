@@ -14,6 +14,7 @@
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-job-name.h"
 #include "libinfinity/spec/inf-workflow-files.h"
+#include "libinfinity/views/inf-missing-cause.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -1326,9 +1327,10 @@ inf_lease_dir_list (InfLeaseDir *dir, char **patterns, GError **error)
   if (walk.is_incomplete)
     {
       const InfMissingFile *last = files->missing->pdata[files->missing->len - 1];
+      g_autoptr (InfCause) cause = inf_missing_cause_new (last->reason);
+      g_autofree char *text = inf_cause_explain (cause, INF_CAUSE_STYLE_MESSAGE);
 
-      inf_error_set (error, INF_ERROR_FAILED, "%s: %s", last->path,
-                     inf_missing_reason_to_text (last->reason));
+      inf_error_set (error, INF_ERROR_FAILED, "%s: %s", last->path, text);
       return NULL;
     }
   list_removed (&walk);

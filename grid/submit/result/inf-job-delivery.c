@@ -3,8 +3,8 @@
 #include "grid/detect/inf-installation.h"
 #include "grid/submit/inputs/inf-approvals.h"
 #include "libinfinity/spec/inf-job-folder.h"
+#include "results/inf-export-notices.h"
 #include "results/inf-output-folders.h"
-#include "results/inf-result-notice.h"
 
 #include <string.h>
 
@@ -126,21 +126,27 @@ remove_delivered (const InfExportSummary *report, char **pending, gboolean is_al
   return i > 0 && n_left == 0;
 }
 
+static bool
+is_error (const InfCause *notice)
+{
+  return notice->severity == INF_SEVERITY_ERROR;
+}
+
 /* Replaces either the errors of the copy, or its other notices. */
 static void
 replace_notices (InfJob *job, const InfExportSummary *report, bool are_errors)
 {
   GPtrArray *notices = job->delivery.notices;
-  g_autofree char *text
-      = are_errors
-            ? inf_result_notice_format_export (report, INF_EXPORT_CONFLICT, INF_EXPORT_FAILED)
-            : inf_result_notice_format_export (report, INF_EXPORT_REPLACED, INF_EXPORT_REFUSED);
+  g_autoptr (GPtrArray) new_notices = inf_record_list_new ();
 
+  inf_export_notices_add (new_notices, report);
+  for (guint i = new_notices->len; i-- > 0;)
+    if (is_error (new_notices->pdata[i]) != are_errors)
+      g_ptr_array_remove_index (new_notices, i);
   for (guint i = notices->len; i-- > 0;)
-    if ((((const InfCause *)notices->pdata[i])->severity == INF_SEVERITY_ERROR) == are_errors)
+    if (is_error (notices->pdata[i]) == are_errors)
       g_ptr_array_remove_index (notices, i);
-  inf_notices_add_stored_text (notices, text, INF_TOPIC_OUTCOME,
-                               are_errors ? INF_SEVERITY_ERROR : INF_SEVERITY_NOTE);
+  inf_notices_add_abridged (notices, new_notices);
 }
 
 /**

@@ -1,11 +1,10 @@
 #include "grid/submit/result/inf-merge-pass.h"
 
-#include "common/inf-display.h"
-#include "common/inf-hint.h"
 #include "grid/submit/inputs/inf-offer-rules.h"
 #include "grid/submit/job/inf-job-status.h"
 #include "grid/submit/result/inf-job-delivery.h"
 #include "libinfinity/spec/inf-job-folder.h"
+#include "results/inf-export-notices.h"
 #include "results/inf-export-rules.h"
 #include "results/inf-output-folders.h"
 #include "results/inf-result-path.h"
@@ -96,7 +95,7 @@ open_content (const InfObject *object, gboolean *ret_is_verified, gpointer store
 /* Reports the hosts whose output files were not downloaded, as after a cancellation. If a host is
  * at fault, the job's reason already says so. */
 static void
-add_abandoned_outputs (InfResultNotice *notice, const InfJob *job)
+add_abandoned_outputs (GPtrArray *notices, const InfJob *job)
 {
   g_autoptr (GPtrArray) hosts = inf_job_list_hosts (job);
   g_autoptr (GPtrArray) abandoned = g_ptr_array_new ();
@@ -110,28 +109,8 @@ add_abandoned_outputs (InfResultNotice *notice, const InfJob *job)
       if (host->run_us > 0 && !host->has_sent_outputs)
         g_ptr_array_add (abandoned, host->name);
     }
-  if (abandoned->len == 0)
-    return;
-
-  const char *const *all = (const char *const *)abandoned->pdata;
-  g_autofree char *names = inf_display_names (all, abandoned->len);
-  inf_notice_lists_add (notice->lists, "abandoned-hosts", all, abandoned->len);
-  inf_result_notice_add (notice,
-                         "Warning: the output files on %s were not downloaded and are lost, "
-                         "even if the program had finished.",
-                         names);
-}
-
-static void
-add_not_found (InfResultNotice *notice, char **software)
-{
-  g_autofree char *names = inf_display_strv (software);
-
-  if (!software[0])
-    return;
-  inf_notice_lists_add (notice->lists, "not-found", (const char *const *)software,
-                        g_strv_length (software));
-  inf_result_notice_add (notice, "Warning: the job did not find %s.", names);
+  inf_notices_add_with_paths (notices, &(InfCause){ INF_CAUSE_ABANDONED_HOSTS },
+                              (const char *const *)abandoned->pdata, abandoned->len);
 }
 
 /**
@@ -164,11 +143,13 @@ inf_merge_pass_new (InfResults *results, InfStore *store, const InfJob *job, GBy
   self->is_at_limit
       = inf_job_get_end_state (job) == INF_JOB_FAILED
         && (job->ending.is_over_limit || inf_cause_is (job->cause, INF_CAUSE_TIME_LIMIT));
-  self->notice = inf_result_notice_new (NULL);
+  self->notices = inf_record_list_new ();
   self->missed_paths = g_strdupv (job->misses.paths);
   self->offered = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
-  add_not_found (self->notice, job->misses.not_found);
-  add_abandoned_outputs (self->notice, job);
+  inf_notices_add_with_paths (self->notices, &(InfCause){ INF_CAUSE_NOT_FOUND },
+                              (const char *const *)job->misses.not_found,
+                              g_strv_length (job->misses.not_found));
+  add_abandoned_outputs (self->notices, job);
   return self;
 }
 
@@ -188,7 +169,7 @@ inf_merge_pass_free (gpointer pass)
   inf_record_unref (self->snapshot);
   g_free (self->log_path);
   inf_export_summary_free (self->report);
-  inf_result_notice_free (self->notice);
+  g_ptr_array_unref (self->notices);
   g_strfreev (self->unsent_folders);
   g_strfreev (self->missed_paths);
   g_hash_table_unref (self->offered);
@@ -300,11 +281,8 @@ add_lost_attempts (InfMergePass *self)
 
   if (!self->snapshot || !self->snapshot->has_lost_run || !spec->checkpoint_files[0])
     return;
-  inf_result_notice_add (self->notice,
-                         "Warning: the job took %u attempts. Only checkpoint files %s, so other "
-                         "files may lack the output of earlier attempts.",
-                         self->job.manifest->attempt,
-                         spec->requeue ? "survive a lost host" : "were carried over");
+  InfCauseCode code = spec->requeue ? INF_CAUSE_REQUEUED_ATTEMPTS_LOST : INF_CAUSE_ATTEMPTS_LOST;
+  inf_notices_add (self->notices, &(InfCause){ code, .found = self->job.manifest->attempt });
 }
 
 static void
@@ -315,32 +293,30 @@ add_notices (InfMergePass *self)
 
   add_lost_attempts (self);
   self->has_lost_data = manifest->n_missing > manifest->n_harmless;
-  inf_result_notice_add_missing (self->notice, manifest, self->has_lost_data);
-  inf_result_notice_add_patterns (self->notice, manifest);
+  inf_result_notice_add_missing (self->notices, manifest);
+  inf_result_notice_add_patterns (self->notices, manifest);
   if (!self->job.spec->to)
-    inf_result_notice_add_unexported (self->notice, manifest, folder, self->offered);
+    inf_result_notice_add_unexported (self->notices, manifest, folder, self->offered);
   if (self->is_at_limit)
-    inf_result_notice_add_limit (self->notice, manifest);
-  self->has_conflict = inf_result_notice_add_merged (self->notice, manifest, folder);
+    inf_result_notice_add_limit (self->notices, manifest);
+  self->has_conflict = inf_result_notice_add_merged (self->notices, manifest, folder);
 }
 
-/* The result is complete without these lists, so their loss does not fail the job. */
+/* The result is complete without its notices, so their loss does not fail the job. */
 static void
-save_notice_lists (InfMergePass *self)
+save_notices (InfMergePass *self)
 {
-  g_autoptr (InfResultNotice) all = inf_result_notice_new (NULL);
-  g_autoptr (GPtrArray) failed = inf_result_notice_list_failed (self->job.manifest);
+  g_autoptr (GPtrArray) all = inf_record_list_new ();
+  g_autoptr (GPtrArray) lists = inf_record_list_new ();
   g_autoptr (GError) error = NULL;
 
   if (self->snapshot)
-    inf_job_snapshot_add_notice_lists (self->snapshot, all->lists);
-  inf_notice_lists_add_all (all->lists, self->notice->lists);
-  inf_notice_lists_add (all->lists, "failed-outputs", (const char *const *)failed->pdata,
-                        failed->len);
+    inf_job_snapshot_add_notice_lists (self->snapshot, lists);
+  inf_notices_add_stored_lists (all, lists);
+  inf_notices_add_all (all, self->notices);
   if (self->report)
-    inf_result_notice_add_export (all, self->report, INF_EXPORT_REPLACED, INF_EXPORT_FAILED);
-  if (!inf_results_save_notice_lists (self->results, self->job.manifest->job_name, all->lists,
-                                      &error))
+    inf_export_notices_add (all, self->report);
+  if (!inf_results_save_notices (self->results, self->job.manifest->job_name, all, &error))
     g_message ("%s", error->message);
 }
 
@@ -368,7 +344,7 @@ complete_result (InfMergePass *self, GError **error)
     }
   choose_missed_paths (self);
   add_notices (self);
-  save_notice_lists (self);
+  save_notices (self);
   return TRUE;
 }
 
@@ -495,13 +471,9 @@ inf_merge_pass_update_job (const InfMergePass *self, InfJob *job)
       return;
     }
 
-  g_autoptr (InfResultNotice) notice = inf_result_notice_new (self->notice->text->str);
+  inf_notices_add_abridged (job->notices, self->notices);
   if (job->log.is_truncated)
-    inf_result_notice_add (notice, "Error: some of the program's printed output was lost, because "
-                                   "the log reached 256 MiB or could not be written." INF_HINT
-                                   "write large output to a file");
-  inf_notices_add_stored_text (job->notices, notice->text->str, INF_TOPIC_OUTCOME,
-                               INF_SEVERITY_NOTE);
+    inf_notices_add (job->notices, &(InfCause){ INF_CAUSE_LOG_TRUNCATED });
   inf_set_strv (&job->misses.paths, g_strdupv (self->missed_paths));
   note_failed_outputs (job, manifest);
   inf_set_strv (&job->delivery.appended, list_appended (self));

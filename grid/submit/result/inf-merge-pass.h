@@ -35,7 +35,7 @@ typedef struct
   guint n_spares;           /* see inf_result_folders_is_spare() */
   gboolean has_lost_data;
   gboolean has_conflict; /* between the job's tasks */
-  InfResultNotice *notice;
+  GPtrArray *notices;    /* without those of @report */
   char **unsent_folders; /* NULL unless the final pass has a report */
   GHashTable *offered;   /* the set of the job paths that the user will be asked about */
   char **missed_paths;   /* as in #InfRun */

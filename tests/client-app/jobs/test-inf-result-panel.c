@@ -135,13 +135,13 @@ test_conflicts_can_be_replaced (InfClientFixture *fixture, gconstpointer data)
   open_product (fixture);
   inf_desktop_node_answer (
       fixture->node, "Results1.Export",
-      g_variant_new_parsed ("({'conflicts': <['sum']>,"
-                            " 'notice-lists': <[('withheld-hidden', ['.git/config'])]>},)"));
+      g_variant_new_parsed ("({'notices': <[{'code': <'conflicts'>, 'paths': <['sum']>},"
+                            " {'code': <'withheld-hidden'>, 'paths': <['.git/config']>}]>},)"));
   inf_gui_test_click (fixture->root, "_Download");
   choose (fixture);
   INF_GUI_WAIT (ADW_IS_MESSAGE_DIALOG (dialog = inf_client_fixture_find_dialog ()));
   g_assert_true (
-      g_pattern_match_simple ("*already exist:\nsum\n*hidden files*\n.git/config",
+      g_pattern_match_simple ("Existing files differ*: sum. *\n\nHidden files*: .git/config.",
                               adw_message_dialog_get_body (ADW_MESSAGE_DIALOG (dialog))));
   g_assert_false (inf_gui_test_shows (fixture->root, "Saved to "));
   inf_desktop_node_answer (fixture->node, "Results1.Export",
