@@ -192,7 +192,7 @@ def fix_the_sweep(lab, client, steps):
     with steps.step("the fixed sweep replaces its images without a warning"):
         script.write_text(source.replace("SIZE = 256", "SIZE = 128"))
         notice = lab.json_on("oak", "job", "show", run_sweep("done"))["notice"]
-        assert notice.startswith("The job changed ") and "\n" not in notice.strip(), notice
+        assert notice == "", notice
         client.wait_shows("Results · 4 files")
     with steps.step("For Each File shows the matches and the first command"):
         client.select("Pages", "New Job")

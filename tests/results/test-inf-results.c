@@ -492,6 +492,39 @@ test_a_shared_file_is_copied_before_writing (Fixture *f, gconstpointer data)
   close (dir_fd);
 }
 
+static void
+test_reads_old_notice_lists (Fixture *f, gconstpointer data)
+{
+  g_autofree char *path = g_build_filename (f->dir, "job-1", ".infinity-notice-lists", NULL);
+  g_autoptr (GVariant) old = g_variant_ref_sink (g_variant_new_parsed (
+      "[('skipped', ['a', 'b', 'c', 'd']), ('disabled-links', ['x (to y)'])]"));
+
+  finish (f);
+  g_assert_true (
+      g_file_set_contents (path, g_variant_get_data (old), (gssize)g_variant_get_size (old), NULL));
+  g_autoptr (GPtrArray) notices = inf_results_load_notices (f->results, "job-1");
+  g_autoptr (GPtrArray) lists = inf_notice_list_views_new (notices);
+  g_autoptr (GVariant) read
+      = g_variant_ref_sink (inf_record_list_to_variant (&inf_notice_list_view_type, lists));
+  g_assert_cmpvariant (read, old);
+}
+
+static void
+test_missing_files_have_codes (Fixture *f, gconstpointer data)
+{
+  inf_result_manifest_add_missing (f->manifest, "new", &f->oak->peer_id, INF_MISSING_DEEP);
+  inf_result_manifest_add_missing (f->manifest, "old", &f->oak->peer_id, INF_MISSING_SPECIAL);
+  g_autofree char *json = inf_result_manifest_to_json (f->manifest);
+  g_autoptr (GString) edited = g_string_new (json);
+
+  g_assert_cmpuint (g_string_replace (edited, "special-file", "a text of 0.12.0", 0), ==, 1);
+  g_autoptr (InfResultManifest) read = inf_result_manifest_from_json (edited->str, -1, NULL);
+  const InfResultManifestMissing *new = read->missing->pdata[0];
+  const InfResultManifestMissing *old = read->missing->pdata[1];
+  g_assert_cmpint (new->cause->code, ==, INF_CAUSE_NESTED_TOO_DEEPLY);
+  g_assert_cmpstr (old->cause->text, ==, "a text of 0.12.0");
+}
+
 #define ADD(path, func) g_test_add (path, Fixture, NULL, set_up, func, tear_down)
 
 static void
@@ -530,6 +563,8 @@ main (int argc, char **argv)
   ADD ("/results/export-some", test_exports_some);
   ADD ("/results/shared-file", test_a_shared_file_is_copied_before_writing);
   ADD ("/results/finished", test_is_a_result_only_once_finished);
+  ADD ("/results/old-notice-lists", test_reads_old_notice_lists);
+  ADD ("/results/missing-codes", test_missing_files_have_codes);
   ADD ("/results/total", test_total_includes_later_backups);
   ADD ("/results/strange-names", test_strange_names_are_refused);
   return g_test_run ();

@@ -55,11 +55,11 @@ test_second_run (void)
       grid,
       "job 'mkdir -p __pycache__; echo $$ $(date +%N) | tee __pycache__/a.pyc >b.pyc\n"
       "echo step >>state; echo same >same'; echo start >state\n"
-      "infinity run -q -i . --to . ./job 2>&1 | grep -c 'changed 1 file in .*: state'\n"
+      "infinity run -q -i . --to . ./job 2>&1 | grep -c 'changed'\n"
       "infinity run -q --name second -i . --to . ./job >/tmp/second.log 2>&1; echo $?\n"
       "grep -c replaced /tmp/second.log; cat state; echo\n"
       "cat $INFINITY_HOME/results/second-1/replaced-inputs/state",
-      "1\n0\n1\nstart\nstep\nstep\n\nstart\nstep\n");
+      "0\n0\n1\nstart\nstep\nstep\n\nstart\nstep\n");
 }
 
 static void

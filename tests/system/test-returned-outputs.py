@@ -3,6 +3,7 @@
 
 usage: test-returned-outputs.py BUILD-DIR [CASE…]"""
 
+import json
 import re
 import sys
 
@@ -21,6 +22,16 @@ def run_script(grid, text, options="", status=0):
     """Runs a script in the project, and returns all that the command printed."""
     grid.script("p/job", text)
     return grid.type(f"cd p; {RUN} {options} ./job 2>&1", status=status)
+
+
+def find_notice(grid, code):
+    """Returns the last job's only notice with this code."""
+    [notice] = [notice for notice in grid.query("job show")["notices"] if notice["code"] == code]
+    return notice
+
+
+def list_names(grid, kind):
+    return {item["kind"]: item["names"] for item in grid.query("job show")["notice-lists"]}.get(kind)
 
 
 def sibling_log(grid):
@@ -168,7 +179,10 @@ def earlier_results_and_programs(grid):
     grid.type("cp /bin/true p/own")
     run_script(grid, "echo 1 >answer; cp /bin/false tool")
     printed = run_script(grid, "echo 2 >answer; cp /bin/true tool; cp /bin/false own", "-q")
-    backups = re.search(r"changed 2 files .*: answer and tool. The old versions are in (.*)", printed)[1]
+    assert "changed" not in printed, printed
+    changed = find_notice(grid, "changed")
+    expect(changed["paths"], ["answer", "tool"])
+    backups = changed["other-directory"]
     expect(grid.type(f"p/tool; p/own; cat {backups}/answer p/answer"), "1\n2\n")
 
 
@@ -262,8 +276,54 @@ def retry_names_one_backup(grid):
     grid.script("p/job", "echo 2 >out")
     grid.type("infinity job retry again-1; infinity job wait again-1")
     notice = grid.query("job show again-1")["notice"]
-    assert notice.count("old versions") == 1 and "tasks" not in notice, notice
-    expect(grid.type(f"cat {re.search('old versions are in (.*)', notice)[1]}/out"), "1\n")
+    assert "old versions" not in notice and "tasks" not in notice, notice
+    expect(grid.type(f"cat {find_notice(grid, 'changed')['other-directory']}/out"), "1\n")
+
+
+def only_originals_are_reported(grid):
+    make_project(grid)
+    grid.type("echo mine >p/original")
+    for n, options in enumerate(["", "", "--array 1", "--array 1"]):
+        printed = run_script(grid, f"echo {n} | tee edited original >out", options)
+        reported = [["original"], [], ["edited"], []][n]
+        expect(re.findall(r"The job changed .*: (.*)\. The old", printed), reported)
+        expect(grid.query("job show")["notice"] != "", bool(reported))
+        expect(sorted(list_names(grid, "changed")), ["edited", "original", "out"] if n else ["original"])
+        if n == 1:
+            grid.type("echo mine >p/edited")
+
+
+def array_reports_an_original_once(grid):
+    make_project(grid)
+    grid.type("echo mine >p/state")
+    printed = run_script(grid, 'if grep mine state; then echo 0 >state; else echo 1 >>state; fi', "--array 1-3%1")
+    expect(re.findall(r"The job changed .*: (.*)\. The old", printed), ["state"])
+    expect(grid.type("cat p/state"), "0\n1\n1\n")
+
+
+def appending_is_quiet(grid):
+    make_project(grid)
+    grid.type("echo header >p/mine.csv")
+    for options in "", "", "--array 1-4", "--array 1-4":
+        run_script(grid, "date +%N >>mine.csv; date +%N >>new.csv", options)
+        expect(grid.query("job show")["notice"], "")
+        assert "mine.csv" in (list_names(grid, "changed") or []) + (list_names(grid, "appended") or [])
+    expect(grid.type("wc -l <p/mine.csv; wc -l <p/new.csv"), "11\n10\n")
+
+
+def export_lists_all_files(grid):
+    make_project(grid)
+    run_script(grid, "mkdir ~/.tool; touch ~/.tool/state .h; echo 1 | tee a b c d >e; ln -s none link", "--name all")
+    grid.type("mkdir copy; echo mine | tee copy/a copy/b copy/c >copy/d")
+    report = json.loads(grid.type("infinity results all-1 --to copy --json 2>/dev/null", status=125))
+    expect((report["conflicts"], report["withheld"]), (list("abcd"), [".h"]))
+    expect(report["disabled-links"], [{"name": "link", "target": "none"}])
+    assert report["outside"][0].endswith("/.tool/state") and ".tool" not in report["notice"], report
+    last = report["notices"][-1]
+    expect((last["code"], last["severity"], last["paths"], last["paths-more"]), ("conflicts", "error", list("abc"), 1))
+    expect(grid.query("results all-1 --to copy --force")["replaced"], list("abcd"))
+    expect([notice["code"] for notice in grid.query("results all-1")["notices"] if notice.get("topic") != "routine"],
+           ["disabled-links", "withheld-hidden"])
 
 
 run_cases({"all": [sibling_log, log_in_input, log_folder_with_symbols, submitit_logs,
@@ -271,4 +331,5 @@ run_cases({"all": [sibling_log, log_in_input, log_folder_with_symbols, submitit_
                    destination_in_moved_project, paths_from_subfolder, project_on_overlay,
                    moved_folders, earlier_results_and_programs, current_folder, folders_with_outputs,
                    one_reason_for_each_message, json_has_whole_lists, byproducts_get_no_message,
-                   size_includes_replaced_files, retry_names_one_backup]}, n_hosts=2)
+                   size_includes_replaced_files, retry_names_one_backup, only_originals_are_reported,
+                   array_reports_an_original_once, appending_is_quiet, export_lists_all_files]}, n_hosts=2)

@@ -346,10 +346,12 @@ static void
 test_shows_notice (InfClientFixture *fixture, gconstpointer data)
 {
   open_job (fixture, RUNNING);
-  inf_jobs_scenario_tell (
-      fixture->node, RUNNING,
-      "{'name': <'heat-flow'>, 'state': <'done'>, 'notice': <'/tmp/a was discarded'>}");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "/tmp/a was discarded"));
+  inf_jobs_scenario_tell (fixture->node, RUNNING,
+                          "{'name': <'heat-flow'>, 'state': <'done'>,"
+                          " 'notices': <[{'code': <'discarded'>, 'paths': <['/tmp/a']>},"
+                          " {'code': <'appended'>, 'paths': <['rows.csv']>}]>}");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "were discarded: /tmp/a."));
+  g_assert_false (inf_gui_test_shows (fixture->root, "rows.csv"));
   inf_jobs_scenario_tell (fixture->node, RUNNING,
                           "{'remedy': <{'code': <'send-files'>, 'names': <['/data/digits']>}>,"
                           " 'missed-software': <['fc-list']>}");

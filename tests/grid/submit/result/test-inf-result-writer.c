@@ -29,7 +29,16 @@ typedef struct
   InfProvenance *provenance;
 } Fixture;
 
-/* Opens the stores in the same order as the node does. */
+static void
+assert_routine_change (const GPtrArray *notices, const char *first_path)
+{
+  const InfCause *notice = inf_notices_find_topic (notices, INF_TOPIC_ROUTINE);
+
+  g_assert_true (inf_cause_is (notice, INF_CAUSE_CHANGED));
+  g_assert_cmpstr (notice->paths[0], ==, first_path);
+  g_assert_null (inf_notices_find_topic (notices, INF_TOPIC_OUTCOME));
+}
+
 static void
 assert_said (const GPtrArray *notices, const char *part)
 {
@@ -39,6 +48,7 @@ assert_said (const GPtrArray *notices, const char *part)
   g_assert_nonnull (strstr (text, part));
 }
 
+/* Opens the stores in the same order as the node does. */
 static void
 start (Fixture *f)
 {
@@ -469,7 +479,7 @@ test_guessed_output_is_backed_up (Fixture *f, gconstpointer data)
   finish_array (f, "a=2 b=2");
   assert_files ("to", "a=2 b=2");
   assert_files ("results/sim-1/replaced-inputs", "a=1");
-  assert_said (f->array->delivery.notices, "changed 1 file in");
+  assert_routine_change (f->array->delivery.notices, "a");
 }
 
 /* Another program appends to "u" too. Another batch may be committed before the repetition. */
@@ -546,7 +556,7 @@ test_merge_after_retry (Fixture *f, gconstpointer data)
   assert_files ("to", "t=1\n2\n a=whole");
   finish_array (f, "t=1\n2\n a=whole b=1");
   assert_files ("results/sim-1", "from-attempt1/a=half from-attempt1/t=1\n");
-  assert_said (f->array->delivery.notices, "The old versions");
+  assert_routine_change (f->array->delivery.notices, "a");
 
   g_assert_true (inf_results_remove (f->results, "sim-1", NULL));
   f->array->attempt++;
