@@ -1,8 +1,8 @@
 #include "results/inf-result-manifest.h"
 
 #include "libinfinity/spec/inf-job-name.h"
+#include "libinfinity/spec/inf-missing-cause.h"
 #include "libinfinity/views/inf-cause-code.h"
-#include "libinfinity/views/inf-missing-cause.h"
 
 #include <string.h>
 

@@ -3,13 +3,15 @@
 #include "common/inf-hint.h"
 #include "common/inf-quantity.h"
 #include "common/inf-sanitize.h"
-#include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/views/inf-cause-code.h"
 
 #include <glib/gi18n.h>
 #include <string.h>
 
 /* Words causes and notices. Only the apps select a text domain, so other programs get English. */
+
+/* Starts the job path of a file outside the working directory; see inf-job-folder.h. */
+#define OUTSIDE_FOLDER "outside-workdir"
 
 /* Returns: (nullable): when something happened, or %NULL if the program had already ended */
 static const char *
@@ -113,9 +115,9 @@ count_paths (const InfCause *cause)
 static char *
 format_path (const char *path)
 {
-  bool is_outside = g_str_has_prefix (path, INF_JOB_FOLDER_OUTSIDE "/");
+  bool is_outside = g_str_has_prefix (path, OUTSIDE_FOLDER "/");
   g_autofree char *abbreviated
-      = inf_display_path (is_outside ? path + strlen (INF_JOB_FOLDER_OUTSIDE) : path);
+      = inf_display_path (is_outside ? path + strlen (OUTSIDE_FOLDER) : path);
 
   return inf_sanitize_path (abbreviated);
 }

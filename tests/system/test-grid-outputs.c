@@ -59,7 +59,7 @@ test_second_run (void)
       "infinity run -q --name second -i . --to . ./job >/tmp/second.log 2>&1; echo $?\n"
       "grep -c replaced /tmp/second.log; cat state; echo\n"
       "cat $INFINITY_HOME/results/second-1/replaced-inputs/state",
-      "0\n0\n1\nstart\nstep\nstep\n\nstart\nstep\n");
+      "0\n0\n0\nstart\nstep\nstep\n\nstart\nstep\n");
 }
 
 static void

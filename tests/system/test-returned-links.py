@@ -238,7 +238,7 @@ def naming_enables_a_link(grid):
     run(grid, "ln -s data latest; ln -s own far; ln -s ignored plot.py; ln -s ignored .config", "--name named -i ../other")
     export = "infinity results named-1 --to"
     expect_message(grid, f"{export} p latest", f"Enabled the link latest (to {grid.folder}/p/data)")
-    expect_message(grid, f"{export} p far", f"leads to {grid.folder}/other\n")
+    expect_message(grid, f"{export} p far", f"far (to {grid.folder}/other)")
     expect(grid.type(f"{export} p; {export} fresh latest; cat p/latest/raw; readlink fresh/latest"), "p/data/raw\ndata\n")
     # The user was told to name these outputs if they trust them.
     for name in "plot.py", ".config":

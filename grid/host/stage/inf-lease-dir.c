@@ -13,8 +13,8 @@
 #include "grid/runtime/folder/inf-placeholder.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-job-name.h"
+#include "libinfinity/spec/inf-missing-cause.h"
 #include "libinfinity/spec/inf-workflow-files.h"
-#include "libinfinity/views/inf-missing-cause.h"
 
 #include <errno.h>
 #include <fcntl.h>

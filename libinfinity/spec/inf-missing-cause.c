@@ -1,4 +1,4 @@
-#include "libinfinity/views/inf-missing-cause.h"
+#include "libinfinity/spec/inf-missing-cause.h"
 
 /* Returns: (transfer full): the cause for the number that a file list has for a missing file */
 InfCause *
