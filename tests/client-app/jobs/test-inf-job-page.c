@@ -459,8 +459,10 @@ test_last_checkpoint (InfClientFixture *fixture, gconstpointer data)
   g_assert_false (inf_gui_test_shows (fixture->root, "Last Checkpoint"));
   inf_jobs_scenario_tell (fixture->node, RUNNING, changed);
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "3 minutes ago"));
-  inf_jobs_scenario_tell (fixture->node, RUNNING, "{'checkpoint-warning': <'a & b are open'>}");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "3 minutes ago · a & b are open"));
+  inf_jobs_scenario_tell (
+      fixture->node, RUNNING,
+      "{'notices': <[{'code': <'checkpoint-files-open'>, 'paths': <['a & b']>}]>}");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "3 minutes ago · The checkpoint lacks a & b"));
   inf_gui_test_screenshot (GTK_WINDOW (fixture->window), "client-job-checkpoint");
 }
 
