@@ -385,8 +385,8 @@ def check_download(grid):
     grid.client.press("Download")
     grid.client.type_location("Select Destination Folder", folder)
     grid.client.press("Save")
-    grid.client.wait_shows("these new scripts remain in the result:\n1.py\n2.py\n3.py\nand 1 more")
-    grid.client.wait_shows("these hidden files remain in the result:\n.hidden")
+    grid.client.wait_shows(f"New scripts were not copied to ~/download/saved/{name}: 1.py, 2.py, 3.py and 1 more.")
+    grid.client.wait_shows(f"Hidden files were not copied to ~/download/saved/{name}: .hidden.")
     grid.client.press("Close")
 
 
