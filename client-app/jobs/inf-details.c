@@ -479,7 +479,7 @@ derive (gpointer item)
   self->time = format_time (&job->view, job->fraction);
   self->time_limit = format_time_limit (&job->view);
   g_autofree char *checkpoint = format_checkpoint (&job->view, self->now_unix);
-  self->checkpoint = inf_hint_remove (checkpoint);
+  self->checkpoint = g_steal_pointer (&checkpoint);
   g_autofree char *network = inf_network_use_describe (job->view.usage, job->view.is_unencrypted);
   self->network = inf_hint_remove (job->view.uses_mpi ? network : "");
   self->nodes_heading = job->is_active || !*job->cost

@@ -3,7 +3,7 @@
 #include "common/record/inf-message.h"
 #include "discovery/files/inf-store-pins.h"
 #include "grid/software/inf-manifest.h"
-#include "libinfinity/views/inf-notice-list.h"
+#include "libinfinity/views/inf-notice-list-view.h"
 #include "libinfinity/views/inf-software-view.h"
 
 /**

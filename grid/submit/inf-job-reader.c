@@ -146,7 +146,7 @@ read_project (InfJobReader *self, const InfJobSpec *spec, GError **error)
   if (!self->is_check)
     inf_script_logs_place (self->spec, findings);
   if (choice->ignores_number && !self->job)
-    inf_notices_add (findings->notices, &(InfCause){ INF_CAUSE_TASK_NUMBER_UNUSED, .other = "{}" });
+    inf_notices_add (findings->notices, &(InfCause){ INF_CAUSE_TASK_NUMBER_UNUSED });
   InfSoftware *software = choice->software;
   guint64 max_copy_bytes
       = self->is_check ? INF_JOB_SNAPSHOT_NO_INPUTS : INF_JOB_SNAPSHOT_MAX_COPY_BYTES;

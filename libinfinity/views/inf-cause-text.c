@@ -395,7 +395,9 @@ describe (const InfCause *cause, InfCauseStyle style)
 static gboolean
 starts_with_field (const InfCause *cause)
 {
-  const char *text = cause ? get_template (cause) : "";
+  if (!cause)
+    return FALSE;
+  const char *text = get_template (cause);
 
   return g_str_has_prefix (text, "{first}") ? starts_with_field (cause->first) : *text == '{';
 }

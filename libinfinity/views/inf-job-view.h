@@ -4,7 +4,7 @@
 #include "libinfinity/views/inf-cause.h"
 #include "libinfinity/views/inf-job-state.h"
 #include "libinfinity/views/inf-network-use.h"
-#include "libinfinity/views/inf-notice-list.h"
+#include "libinfinity/views/inf-notice-list-view.h"
 #include "libinfinity/views/inf-notices.h"
 #include "libinfinity/views/inf-progress-line.h"
 #include "libinfinity/views/inf-software-view.h"

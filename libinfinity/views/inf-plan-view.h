@@ -1,7 +1,7 @@
 #pragma once
 
 #include "libinfinity/views/inf-cause.h"
-#include "libinfinity/views/inf-notice-list.h"
+#include "libinfinity/views/inf-notice-list-view.h"
 #include "libinfinity/views/inf-software-view.h"
 
 typedef struct

@@ -142,10 +142,28 @@ def first_import_does_not_fail_a_job(lab):
     assert "valid" in type_on(lab, "infinity job wait imported; infinity job log imported")
 
 
+def registered_library_is_sent_alone(lab):
+    """A compiler in /opt registers its runtime in this way. It may be a conda environment."""
+    type_on(lab, """mount -t tmpfs -o mode=755 tmpfs /opt; umask 022; mkdir -p /opt/kit/lib /opt/kit/conda-meta; cd /opt/kit/lib
+        touch ../conda-meta/history; echo key >license
+        echo 'int kit (void) { return 42; }' | cc -xc - -shared -fPIC -Wl,-soname,libkit.so.1 -o libkit.so.1.0
+        ln -s libkit.so.1.0 libkit.so.1; cd ~/work
+        echo 'int kit (void); int main (void) { printf ("kit %d\\n", kit ()); }' |
+          cc -include stdio.h -xc - -o uses-kit -xnone /opt/kit/lib/libkit.so.1 -Wl,-rpath,/opt/kit/lib""")
+    run = "cd work; infinity run -q -H ash sh -c './uses-kit; ls /opt/kit/lib' 2>&1"
+    assert "places add --with /opt/kit" in type_on(lab, f"{run} || true")
+    type_on(lab, "/usr/sbin/ldconfig -X /opt/kit/lib")
+    printed = type_on(lab, run)
+    assert printed.split() == ["kit", "42", "libkit.so.1", "libkit.so.1.0"], printed
+    type_on(lab, "chmod 600 /opt/kit/lib/libkit.so.1.0")
+    assert "places add" in type_on(lab, f"{run} || true")
+
+
 def main():
     cases = [generated_and_own_files_are_saved, submission_waits_for_ldconfig, host_with_the_old_version_uses_it,
              queued_job_waits_for_the_whole_upgrade, missing_software_keeps_the_saved_files,
-             last_retry_uses_the_new_version, only_a_changed_venv_fails, first_import_does_not_fail_a_job]
+             last_retry_uses_the_new_version, only_a_changed_venv_fails, first_import_does_not_fail_a_job,
+             registered_library_is_sent_alone]
     print(f"1..{len(cases)}")
     with LabGrid(sys.argv[1], n_hosts=3, bare=True) as lab:
         lab_packages.make_private(lab, SUBMITTER)

@@ -202,6 +202,7 @@ inf_view_describe_preview (const InfJobSpec *spec, InfJobFindings *findings,
   g_autoptr (GPtrArray) parts = list_parts (software), inputs = list_inputs (spec, findings, scan);
   g_auto (GStrv) variables = list_variables (spec, software), unsent = list_unsent (spec, choice);
   g_auto (GStrv) files = list_files (scan), skipped = inf_input_scan_dup_skipped (scan, MAX_LISTED);
+  g_autoptr (GPtrArray) lists = software ? inf_notice_list_views_new (software->notices) : NULL;
   const InfPreviewView view = { .parts = parts,
                                 .variables = variables,
                                 .withheld = (char *[]){ NULL },
@@ -210,7 +211,7 @@ inf_view_describe_preview (const InfJobSpec *spec, InfJobFindings *findings,
                                 .files = files,
                                 .skipped = skipped,
                                 .unsent = unsent,
-                                .notice_lists = software ? software->old_lists : NULL,
+                                .notice_lists = lists,
                                 .offers = choice->offers,
                                 .approval_file = choice->approval_file,
                                 .uses_mpi = software && software->uses_mpi };

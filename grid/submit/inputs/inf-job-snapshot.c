@@ -80,8 +80,9 @@ static const InfField snapshot_fields[] = {
   { "lost-run", INF_BOOLEAN (InfJobSnapshot, has_lost_run), .flags = INF_FIELD_OPTIONAL },
   { "project-files", INF_BYTES (InfJobSnapshot, project_files), .max = INF_FILE_LIST_MAX_SIZE_BYTES,
     .flags = INF_FIELD_OPTIONAL | INF_FIELD_NULLABLE },
-  { "notice-lists", INF_LIST (InfJobSnapshot, notice_lists, inf_notice_list_view_type),
+  { "notice-lists", INF_LIST (InfJobSnapshot, old_lists, inf_notice_list_view_type),
     .flags = INF_FIELD_OPTIONAL },
+  { "notices", INF_NOTICES (InfJobSnapshot, notices), .flags = INF_FIELD_OPTIONAL },
 };
 
 static const InfRecordType snapshot_type
@@ -483,8 +484,8 @@ inf_job_snapshot_take (const InfJobSpec *spec, InfJobFindings *findings, InfInpu
   g_autofree char *name = g_path_get_basename (spec->program);
   keep_cached (context, stored, name);
   inf_set_strv (&findings->skipped, inf_input_scan_dup_skipped (scan, MAX_SKIPPED));
-  inf_notice_lists_add (snapshot->notice_lists, "skipped",
-                        (const char *const *)scan->skipped->pdata, scan->skipped->len);
+  inf_notices_add_with_paths (snapshot->notices, &(InfCause){ INF_CAUSE_SKIPPED },
+                              (const char *const *)scan->skipped->pdata, scan->skipped->len);
   inf_set_string (&findings->git_head,
                   inf_work_tree_read_head (inf_job_spec_get_working_dir (spec), NULL));
   inf_git_stubs_find (snapshot, spec, findings);
@@ -601,18 +602,21 @@ inf_job_snapshot_load_software (InfJobSnapshot *snapshot, InfStore *store, GErro
   return snapshot->software != NULL;
 }
 
-/* Adds the #InfNoticeListView records about the job's inputs and software to @lists. */
+/* Adds those about the job's inputs and software to @notices. */
 void
-inf_job_snapshot_add_notice_lists (const InfJobSnapshot *snapshot, GPtrArray *lists)
+inf_job_snapshot_add_notices (const InfJobSnapshot *snapshot, GPtrArray *notices)
 {
-  inf_notice_lists_add_all (lists, snapshot->notice_lists);
+  inf_notices_add_stored_lists (notices, snapshot->old_lists);
+  inf_notices_add_all (notices, snapshot->notices);
   if (!snapshot->software_fields)
     return;
 
   g_autoptr (InfSoftware) software
       = inf_message_decode (&inf_software_type, snapshot->software_fields, NULL);
-  if (software)
-    inf_notice_lists_add_all (lists, software->old_lists);
+  if (!software)
+    return;
+  inf_notices_add_stored_lists (notices, software->old_lists);
+  inf_notices_add_all (notices, software->notices);
 }
 
 /* Reserves the path of @entry and its parents, unless that clashes with an earlier call.

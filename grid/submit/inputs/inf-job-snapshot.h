@@ -36,7 +36,8 @@
  * folder that only its task needs, or ""
  * @first_attempt: the attempt for which a retry has read the project, or 0
  * @has_complete_checkpoint: whether the job has had checkpoint files that were not half-written
- * @notice_lists: (element-type InfNoticeListView): all the inputs that were skipped or had changed
+ * @old_lists: (element-type InfNoticeListView): @notices as release 0.12.0 has stored them
+ * @notices: all the inputs that were skipped or had changed
  * @has_lost_run: whether the files of a run that was repeated have carried over
  *
  * A job's programs and inputs as they were when the project was read, with the outputs that have
@@ -64,7 +65,8 @@ typedef struct
   GPtrArray *git_stubs; /* see inf-git-stub.c */
   guint first_attempt;
   gboolean has_complete_checkpoint;
-  GPtrArray *notice_lists;
+  GPtrArray *old_lists;
+  GPtrArray *notices;
   gboolean has_lost_run;
   GBytes *project_files; /* the encoded @files before the first outputs were added, or NULL */
 
@@ -92,7 +94,7 @@ gboolean inf_job_snapshot_set_software (InfJobSnapshot *snapshot, InfSoftware *s
                                         InfCopy *copy, GError **error);
 gboolean inf_job_snapshot_load_software (InfJobSnapshot *snapshot, InfStore *store, GError **error);
 
-void inf_job_snapshot_add_notice_lists (const InfJobSnapshot *snapshot, GPtrArray *lists);
+void inf_job_snapshot_add_notices (const InfJobSnapshot *snapshot, GPtrArray *notices);
 void inf_job_snapshot_add_outputs (InfJobSnapshot *snapshot, const InfFileList *outputs);
 InfFileList *inf_job_snapshot_list_project (const InfJobSnapshot *snapshot);
 void inf_job_snapshot_pin (const InfJobSnapshot *snapshot, InfStorePins *pins);

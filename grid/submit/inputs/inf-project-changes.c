@@ -245,8 +245,8 @@ inf_project_changes_find (InfJobSnapshot *snapshot, const InfJobSnapshot *old,
   list_changed (&comparison, changed);
   for (guint i = 0; i < changed->len; i++)
     changed->pdata[i] = (char *)inf_export_get_shown_path (changed->pdata[i]);
-  inf_notice_lists_add (snapshot->notice_lists, "changed-inputs",
-                        (const char *const *)changed->pdata, changed->len);
+  inf_notices_add_with_paths (snapshot->notices, &(InfCause){ INF_CAUSE_CHANGED_INPUTS },
+                              (const char *const *)changed->pdata, changed->len);
   findings->n_changed = changed->len;
   g_ptr_array_set_size (changed, (int)MIN (changed->len, MAX_LISTED));
   inf_set_strv (&findings->changed, g_strdupv ((char **)changed->pdata));

@@ -307,12 +307,10 @@ static void
 save_notices (InfMergePass *self)
 {
   g_autoptr (GPtrArray) all = inf_record_list_new ();
-  g_autoptr (GPtrArray) lists = inf_record_list_new ();
   g_autoptr (GError) error = NULL;
 
   if (self->snapshot)
-    inf_job_snapshot_add_notice_lists (self->snapshot, lists);
-  inf_notices_add_stored_lists (all, lists);
+    inf_job_snapshot_add_notices (self->snapshot, all);
   inf_notices_add_all (all, self->notices);
   if (self->report)
     inf_export_notices_add (all, self->report);
