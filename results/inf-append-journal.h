@@ -12,7 +12,7 @@ typedef struct
 {
   InfObject content; /* the whole file, including the job's part */
   InfObject output;  /* the version of the output that the part is from, which may grow */
-  InfObject origin;  /* the file's last version that had only jobs' lines, if there was one */
+  InfObject origin;  /* a version of the file that had only jobs' lines, if there was one */
 
   gboolean is_in_place; /* the file is extended, and not replaced. The rest applies only then */
   guint64 local_bytes;  /* its size before that */

@@ -301,6 +301,26 @@ is_all_appended (const InfExportItem *item)
   return item->decision.action == INF_EXPORT_ACTION_WRITE && item->input_bytes == 0;
 }
 
+/* Records a start of the local file that has only jobs' lines. It cannot include lines that are
+ * appended in place, because those of a local program may land before them. */
+static void
+note_origin (InfExportWriter *self, InfExportItem *item)
+{
+  InfAppend *append = &item->append;
+
+  if (!append->is_in_place || append->local_bytes == 0)
+    append->origin = append->content;
+  else if (append->origin.size_bytes == 0)
+    {
+      inf_autofd int fd
+          = inf_result_file_open (self->destination->fd, item->output.entry.path, NULL);
+      g_autoptr (GBytes) nothing = g_bytes_new (NULL, 0);
+
+      if (fd >= 0)
+        append->origin = inf_result_file_hash_start (fd, append->local_bytes, nothing);
+    }
+}
+
 /* Adds @item, which has appended lines, to the journal. */
 static gboolean
 prepare_appended (InfExportWriter *self, InfExportItem *item, GError **error)
@@ -324,7 +344,7 @@ prepare_appended (InfExportWriter *self, InfExportItem *item, GError **error)
     {
       g_autofree char *path = locate (self, item);
 
-      append->origin = append->content;
+      note_origin (self, item);
       if (!inf_provenance_add_appended (session->provenance, path, &append->content, error))
         return FALSE;
     }
