@@ -912,6 +912,9 @@ inf_closure_check (InfClosure *self, GError **error)
 
       if (verdict == INF_SEND_ALLOWED)
         files->pdata[n_kept++] = file;
+      /* A package that loads it then gets the system's own version. */
+      else if (is_for_retry && inf_trust_is_registered (self->trust, file))
+        file->part = NULL;
       else if (is_for_retry && file->part->kind != INF_SOFTWARE_PART_PACKAGE)
         return inf_error_set (error, INF_ERROR_DENIED, "a retry cannot add '%s'", file->part->name);
       else

@@ -76,7 +76,7 @@ test_open_file_is_not_copied (void)
   const char *first = get_host ("marker-1", 0);
   release_program (first);
   grid_assert_prints (grid,
-                      "await 'infinity job show marker-1 | grep -q \"state. was not copied\"'\n"
+                      "await 'infinity job show marker-1 | grep -q \"checkpoint lacks state,\"'\n"
                       "infinity job show marker-1 | grep -c '^Checkpoint'",
                       "1\n");
   crash (first);
