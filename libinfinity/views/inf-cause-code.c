@@ -73,6 +73,7 @@ const InfField inf_cause_fields[N_FIELDS] = {
   [MORE_UNUSABLE] = { "unusable-more", INF_UINT32 (InfCause, n_more_unusable) },
   [REMEDY] = { "try", INF_ENUM (InfCause, remedy, inf_remedy_names), .flags = ANY },
   [VALUE] = { "value", INF_UINT64 (InfCause, value), .flags = ANY },
+  [SETTINGS] = { "settings", INF_DICTIONARY (InfCause, settings), .flags = ANY },
   [FIRST] = { "first", INF_CAUSE (InfCause, first), .min = 1, .flags = INF_FIELD_NULLABLE },
   [THEN] = { "then", INF_CAUSE (InfCause, then), .min = 1, .flags = ANY | INF_FIELD_NULLABLE },
   [BECAUSE] = { "because", INF_CAUSE (InfCause, because), .flags = ANY },

@@ -38,6 +38,7 @@ typedef enum
   MORE_UNUSABLE,
   REMEDY,
   VALUE,
+  SETTINGS,
   FIRST,
   THEN,
   BECAUSE,

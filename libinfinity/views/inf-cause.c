@@ -245,7 +245,7 @@ inf_cause_dup_remedy (const InfCause *cause)
   char *names[] = { *part->program ? (char *)part->program : NULL, NULL };
 
   if (part->remedy != INF_REMEDY_NONE)
-    remedy = (InfRemedy){ part->remedy, part->value, names };
+    remedy = (InfRemedy){ part->remedy, part->value, names, .settings = part->settings };
   else
     remedy.code = inf_cause_rows[part->code].remedy;
   if (part->code == INF_CAUSE_OUT_OF_MEMORY)

@@ -50,6 +50,7 @@ typedef struct _InfCause InfCause;
  * @text: the English message of an earlier release
  * @remedy: replaces the usual remedy for @code. It may apply to the program or path @program
  * @value: the new value for @remedy
+ * @settings: (nullable): as in #InfRemedy
  * @first: (nullable): the earlier cause that led to this one
  * @then: (nullable): a consequence of this cause, or why it could not be overcome
  * @because: (nullable): a more specific cause, which is worded in place of @detail
@@ -104,6 +105,7 @@ struct _InfCause
 
   InfRemedyCode remedy;
   guint64 value;
+  GVariant *settings;
   InfCause *first;
   InfCause *then;
   InfCause *because;

@@ -61,6 +61,7 @@ typedef struct
   char **names;
   gboolean is_retry;
   char **repeated;
+  GVariant *settings;
 } InfRemedy;
 
 extern const char *const inf_remedy_names[]; /* ends with NULL */
