@@ -596,8 +596,8 @@ inf_job_queue_find_active (InfJobQueue *jobs, const InfJob *job, GError **error)
   if (inf_job_is_array (job))
     {
       inf_error_set (error, INF_ERROR_INVALID,
-                     "cannot extend the array %s or connect to it, because its tasks run "
-                     "separately on many hosts" INF_HINT "see 'infinity job tasks %s'",
+                     "this works only for a single job, but %s is an array, whose tasks run "
+                     "separately" INF_HINT "see 'infinity job tasks %s'",
                      job->name, job->name);
       return NULL;
     }
