@@ -214,13 +214,18 @@ join_grid (InfDBusNode1 *node, char **arguments, GError **error)
     return FALSE;
   g_variant_get (reply, "(v)", &value);
   const char *name = g_variant_get_string (value, NULL);
-  g_autofree char *wanted
-      = opt_node_name && *opt_node_name ? g_strdup (opt_node_name) : find_namesake (node, name);
-  if (wanted && !g_str_equal (name, wanted))
+  bool has_chosen_name = opt_node_name && *opt_node_name;
+  g_autofree char *namesake = has_chosen_name ? NULL : find_namesake (node, name);
+  /* All users of a machine have the same default name, so that node is probably in use. */
+  if (namesake)
+    inf_terminal_message ("The name '%s' belongs to another node, such as another user's on this "
+                          "machine.",
+                          namesake);
+  else if (has_chosen_name && !g_str_equal (name, opt_node_name))
     inf_terminal_message ("The name '%s' belongs to another node. If this node replaces it, ask an "
                           "administrator to run 'infinity grid remove %s'. Then run 'infinity grid "
                           "leave' here, and join with a new invite.",
-                          wanted, wanted);
+                          opt_node_name, opt_node_name);
   inf_terminal_message ("Joined the grid as '%s'. Run 'infinity peers' to list its nodes.", name);
   return TRUE;
 }
