@@ -28,14 +28,15 @@ char *
 inf_hosted_text_format_state (gconstpointer record)
 {
   const InfLeaseView *lease = record;
+  const char *state = inf_lease_view_get_state_name (lease);
   const char *reason = inf_host_text_get_suspension (lease->suspension);
 
   if (lease->suspended_slots == 0)
-    return g_strdup (inf_record_find_field (&inf_lease_view_type, "state")->names[lease->state]);
-  if (lease->suspended_slots < lease->slots)
-    return g_strdup_printf ("%u of %u slots suspended (%s)", lease->suspended_slots, lease->slots,
-                            reason);
-  return g_strdup_printf ("suspended (%s)", reason);
+    return g_strdup (state);
+  if (inf_lease_view_is_suspended (lease))
+    return g_strdup_printf ("%s (%s)", state, reason);
+  return g_strdup_printf ("%s, %u of %u slots suspended (%s)", state, lease->suspended_slots,
+                          lease->slots, reason);
 }
 
 static void

@@ -155,12 +155,18 @@ format_time_limit (gconstpointer record)
                          : inf_quantity_format_limit (lease->time_limit_us);
 }
 
+static char *
+format_state (gconstpointer record)
+{
+  return g_strdup (inf_lease_view_get_state_name (record));
+}
+
 /* The list of jobs omits the first column. */
 static const InfColumn columns[] = {
   { "id", "ID", INF_CELL_ID },
   { "job-name", "NAME", INF_CELL_TEXT },
   { "submitter-name", "SUBMITTER", INF_CELL_TEXT },
-  { "state", "STATE", INF_CELL_TEXT },
+  { "state", "STATE", INF_CELL_TEXT, .format_record = format_state },
   { "slots", "SLOTS", INF_CELL_NUMBER, .rank = 1 },
   { "since-unix", "SINCE", INF_CELL_TIME, .rank = 2 },
   { "time-limit-us", "LIMIT", INF_CELL_TEXT, .format_record = format_time_limit, .rank = 3 },
@@ -187,6 +193,7 @@ merge_lease (GPtrArray *rows, const InfLeaseView *lease)
         continue;
       inf_set_string ((char **)&row->node, g_strconcat (row->node, ",", lease->node, NULL));
       row->slots += lease->slots;
+      row->suspended_slots += lease->suspended_slots;
       row->memory_bytes += lease->memory_bytes;
       row->disk_bytes += lease->disk_bytes;
       row->price += lease->price;

@@ -26,7 +26,7 @@ def picture_the_client(client):
     client.press("magnet")
     client.wait_shows("Sends ")
     client.press("Run")
-    client.wait_shows("Finished in ")
+    client.wait_shows("Done in ")
     client.wait("the plot", lambda: client.find("Plot"))
     take_picture(client, "client-app.png")
 

@@ -54,13 +54,7 @@ static void read_log (InfArrayPanel *self);
 static const char *
 get_state_label (InfArrayTaskState state)
 {
-  static const char *const labels[] = {
-    [INF_ARRAY_TASK_QUEUED] = N_ ("Waiting"),      [INF_ARRAY_TASK_RUNNING] = N_ ("Running"),
-    [INF_ARRAY_TASK_DONE] = N_ ("Finished"),       [INF_ARRAY_TASK_FAILED] = N_ ("Failed"),
-    [INF_ARRAY_TASK_CANCELLED] = N_ ("Cancelled"),
-  };
-
-  return _ (labels[state]);
+  return inf_state_get_label (inf_array_task_state_names[state]);
 }
 
 static const InfArrayView *

@@ -82,7 +82,7 @@ static const struct
   { NC_ ("state", "Download"), INF_JOB_CANCELLED },
 };
 
-/* "Running · 3 nodes" or "Finished in 0.8 s" */
+/* "Running · 3 nodes" or "Done in 0.8 s" */
 static char *
 format_subtitle (const InfJobView *job, const char *state)
 {
@@ -92,7 +92,7 @@ format_subtitle (const InfJobView *job, const char *state)
 
   if (job->state == INF_JOB_DONE && job->delivery == INF_DELIVERY_COMPLETE && took_us > 0)
     /* Translators: %s is a duration */
-    return g_strdup_printf (_ ("Finished in %s"), took);
+    return g_strdup_printf (_ ("Done in %s"), took);
   if (n_nodes == 0)
     return g_strdup (state);
   /* Translators: %s is the state of a job, such as “Running” */
@@ -457,7 +457,7 @@ derive (gpointer item)
 {
   InfJobDetails *self = item;
   InfJobItem *job = self->job;
-  const char *state = inf_job_item_get_state_label (job);
+  g_autofree char *state = inf_job_item_format_state (job);
 
   self->title = g_strdup (job->title);
   self->subtitle = format_subtitle (&job->view, state);

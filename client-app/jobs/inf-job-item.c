@@ -7,45 +7,38 @@
 
 G_DEFINE_FINAL_TYPE (InfJobItem, inf_job_item, INF_TYPE_ITEM)
 
+/* How a job looks. A label follows its state. */
 typedef struct
 {
-  const char *label;
   const char *icon;
   const char *css_class;
-} State;
+  const char *label;
+} Look;
 
-static const State states[INF_JOB_N_STATES] = {
-  [INF_JOB_DONE] = { N_ ("Finished"), "emblem-ok-symbolic", "success" },
-  [INF_JOB_FAILED] = { N_ ("Failed"), "dialog-error-symbolic", "error" },
-  [INF_JOB_CANCELLED] = { N_ ("Cancelled"), "process-stop-symbolic", "dim-label" },
-  [INF_JOB_QUEUED] = { N_ ("Waiting"), "infinity-paused-symbolic", "dim-label" },
-  [INF_JOB_PLANNING] = { N_ ("Reserving Nodes"), "infinity-running-symbolic", "accent" },
-  [INF_JOB_LEASING] = { N_ ("Reserving Nodes"), "infinity-running-symbolic", "accent" },
-  [INF_JOB_STAGING] = { N_ ("Uploading"), "infinity-running-symbolic", "accent" },
-  [INF_JOB_CHECKING] = { N_ ("Starting"), "infinity-running-symbolic", "accent" },
-  [INF_JOB_LAUNCHING] = { N_ ("Starting"), "infinity-running-symbolic", "accent" },
-  [INF_JOB_COLLECTING] = { N_ ("Downloading"), "infinity-running-symbolic", "accent" },
-  [INF_JOB_SETTLING] = { N_ ("Finishing"), "infinity-running-symbolic", "accent" },
-  [INF_JOB_SAVING] = { N_ ("Finishing"), "infinity-running-symbolic", "accent" },
-  [INF_JOB_RUNNING] = { N_ ("Running"), "infinity-running-symbolic", "accent" },
+static const Look working = { "infinity-running-symbolic", "accent" };
+static const Look states[INF_JOB_N_STATES] = {
+  [INF_JOB_DONE] = { "emblem-ok-symbolic", "success" },
+  [INF_JOB_FAILED] = { "dialog-error-symbolic", "error" },
+  [INF_JOB_CANCELLED] = { "process-stop-symbolic", "dim-label" },
+  [INF_JOB_QUEUED] = { "infinity-paused-symbolic", "dim-label" },
 };
 
-static const State incomplete = { N_ ("Incomplete"), "dialog-warning-symbolic", "warning" };
-static const State unanswered
-    = { N_ ("Outputs Need Your Answer"), "dialog-question-symbolic", "warning" };
-static const State deliveries[] = {
-  [INF_DELIVERY_WITHHELD] = { N_ ("Outputs Withheld"), "dialog-warning-symbolic", "warning" },
+static const Look incomplete = { "dialog-warning-symbolic", "warning", N_ ("Incomplete") };
+static const Look unanswered
+    = { "dialog-question-symbolic", "warning", N_ ("Outputs Need Your Answer") };
+static const Look deliveries[] = {
+  [INF_DELIVERY_WITHHELD] = { "dialog-warning-symbolic", "warning", N_ ("Outputs Withheld") },
   [INF_DELIVERY_INCOMPLETE]
-  = { N_ ("Outputs Not Delivered"), "dialog-warning-symbolic", "warning" },
+  = { "dialog-warning-symbolic", "warning", N_ ("Outputs Not Delivered") },
 };
-static const State conditions[] = {
-  [INF_JOB_CONDITION_SUSPENDED] = { N_ ("Suspended"), "infinity-paused-symbolic", "warning" },
-  [INF_JOB_CONDITION_UNREACHABLE] = { N_ ("Unreachable"), "infinity-paused-symbolic", "warning" },
-  [INF_JOB_CONDITION_CANCELLING] = { N_ ("Cancelling…"), "process-stop-symbolic", "accent" },
+static const Look conditions[] = {
+  [INF_JOB_CONDITION_SUSPENDED] = { "infinity-paused-symbolic", "warning" },
+  [INF_JOB_CONDITION_UNREACHABLE] = { "infinity-paused-symbolic", "warning" },
+  [INF_JOB_CONDITION_CANCELLING] = { "process-stop-symbolic", "accent" },
 };
 
-static const State *
-find_state (InfJobItem *self)
+static const Look *
+find_look (InfJobItem *self)
 {
   if (self->is_incomplete)
     return &incomplete;
@@ -55,13 +48,20 @@ find_state (InfJobItem *self)
     return &deliveries[self->view.delivery];
   if (self->view.condition != INF_JOB_CONDITION_NONE)
     return &conditions[self->view.condition];
-  return &states[self->view.state];
+  return states[self->view.state].icon ? &states[self->view.state] : &working;
 }
 
-const char *
-inf_job_item_get_state_label (InfJobItem *self)
+/* Returns (transfer full) "Running" or "Done · Outputs Withheld". */
+char *
+inf_job_item_format_state (InfJobItem *self)
 {
-  return _ (find_state (self)->label);
+  const char *state = inf_state_get_label (inf_job_view_get_state_name (&self->view));
+  const char *label = find_look (self)->label;
+
+  /* Only the result of such a job is left, and no state. */
+  if (self->is_incomplete)
+    return g_strdup (_ (label));
+  return label ? g_strdup_printf ("%s · %s", state, _ (label)) : g_strdup (state);
 }
 
 /* "812 of 1,000 done, 3 failed" */
@@ -147,6 +147,7 @@ format_status (InfJobItem *self)
   gboolean is_done
       = self->view.state == INF_JOB_DONE && self->view.delivery == INF_DELIVERY_COMPLETE;
   g_autofree char *answer = inf_ui_format_integer (self->view.answer);
+  g_autofree char *state = inf_job_item_format_state (self);
   g_autofree char *reason = inf_job_item_format_reason (self);
   g_autofree char *percent = self->fraction >= 0 && !self->view.is_array
                                  ? inf_ui_format_percent (self->fraction * 100)
@@ -155,11 +156,11 @@ format_status (InfJobItem *self)
 
   if (is_done && *answer)
     g_string_printf (text, "%s%s%s", answer, *label ? " · " : "", label);
-  else if ((is_done && *reason) || inf_cause_is (self->view.cause, INF_CAUSE_AWAITING_JOB))
+  else if (is_done && *reason)
     g_string_assign (text, reason);
   else
-    g_string_printf (text, "%s%s%s%s%s", inf_job_item_get_state_label (self), percent ? " · " : "",
-                     percent ? percent : "", *reason ? " · " : "", reason);
+    g_string_printf (text, "%s%s%s%s%s", state, percent ? " · " : "", percent ? percent : "",
+                     *reason ? " · " : "", reason);
   if (self->view.state != INF_JOB_DONE && self->view.delivery != INF_DELIVERY_COMPLETE)
     g_string_append_printf (text, " · %s", _ (deliveries[self->view.delivery].label));
   return g_strdelimit (g_string_free (text, FALSE), "\r\n\t", ' ');
@@ -170,13 +171,13 @@ derive (gpointer item)
 {
   InfJobItem *self = item;
   const InfJobView *job = &self->view;
-  const State *state = find_state (self);
+  const Look *look = find_look (self);
   double progress = job->state == INF_JOB_RUNNING ? job->progress : job->transfer_progress;
   gboolean is_task = self->builtin_title && *self->builtin_title;
   g_autofree char *amount = inf_ui_format_balance (MIN (job->spent, G_MAXINT64));
 
   self->is_active = job->state < INF_JOB_DONE;
-  self->is_working = g_str_equal (state->css_class, "accent");
+  self->is_working = g_str_equal (look->css_class, "accent");
   self->title = g_strdup (is_task ? self->builtin_title : job->name);
   self->tag = g_strdup (is_task ? job->name : "");
   self->fraction
@@ -188,8 +189,8 @@ derive (gpointer item)
   self->cost = job->spent ? g_strdup_printf (_ ("%s credits"), amount) : g_strdup ("");
   self->outcome_notices
       = inf_notices_explain (self->view.notices, INF_TOPIC_OUTCOME, INF_CAUSE_STYLE_SENTENCE);
-  self->icon = g_strdup (state->icon);
-  self->css_classes = g_strsplit (state->css_class, " ", -1);
+  self->icon = g_strdup (look->icon);
+  self->css_classes = g_strsplit (look->css_class, " ", -1);
 }
 
 static const InfField derived[] = {

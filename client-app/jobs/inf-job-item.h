@@ -44,6 +44,6 @@ void inf_job_item_update (InfJobItem *self, GVariant *changes);
 gboolean inf_job_item_matches (InfJobItem *self, const char *folded);
 GListModel *inf_job_item_get_nodes (InfJobItem *self);
 
-const char *inf_job_item_get_state_label (InfJobItem *self);
+char *inf_job_item_format_state (InfJobItem *self);
 char *inf_job_item_format_steps (InfJobItem *self);
 char *inf_job_item_format_reason (InfJobItem *self);

@@ -2,38 +2,26 @@
 
 #include "host-app/inf-host-status.h"
 #include "libinfinity/views/host/inf-host-text.h"
+#include "libinfinity/views/inf-job-state.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
 
 G_DEFINE_FINAL_TYPE (InfLeaseItem, inf_lease_item, INF_TYPE_ITEM)
 
-static gboolean
-is_suspended (const InfLeaseView *lease)
-{
-  return lease->suspended_slots > 0 && lease->suspended_slots >= lease->slots;
-}
-
 /* For example, "Running · 1.9 cores · 120 MiB of 2 GiB". */
 static char *
 format_status (const InfLeaseView *lease)
 {
-  static const char *const states[] = {
-    [INF_HOST_LEASE_SIGNED] = N_ ("Reserved"),
-    [INF_HOST_LEASE_STAGING] = N_ ("Receiving files"),
-    [INF_HOST_LEASE_READY] = N_ ("Ready to start"),
-    [INF_HOST_LEASE_RUNNING] = N_ ("Running"),
-    [INF_HOST_LEASE_STOPPED] = N_ ("Keeping results for the submitter"),
-    [INF_HOST_LEASE_CLOSED] = N_ ("Ended"),
-  };
   gboolean is_running = lease->state == INF_HOST_LEASE_RUNNING;
+  const char *state = inf_state_get_label (inf_lease_view_get_state_name (lease));
 
-  if (is_suspended (lease))
-    /* Translators: %s is the reason */
-    return g_strdup_printf (_ ("Suspended (%s)"), inf_host_text_get_suspension (lease->suspension));
-  GString *text = g_string_new (is_running && *lease->progress_text ? lease->progress_text
-                                                                    : _ (states[lease->state]));
+  if (inf_lease_view_is_suspended (lease))
+    return g_strdup_printf ("%s (%s)", state, inf_host_text_get_suspension (lease->suspension));
+  GString *text = g_string_new (state);
 
+  if (is_running && *lease->progress_text)
+    g_string_append_printf (text, " · %s", lease->progress_text);
   if (is_running && lease->suspended_slots > 0)
     {
       g_string_append (text, " · ");
@@ -63,7 +51,7 @@ format_status (const InfLeaseView *lease)
     {
       g_autofree char *size = inf_ui_format_size (lease->disk_bytes);
 
-      g_string_append_printf (text, " · %s", size);
+      g_string_append_printf (text, " · %s · %s", _ ("Keeping results for the submitter"), size);
     }
   return g_string_free (text, FALSE);
 }
@@ -93,7 +81,7 @@ derive (gpointer item)
 
   self->is_active = lease->state != INF_HOST_LEASE_CLOSED;
   self->can_stop = lease->state < INF_HOST_LEASE_STOPPED;
-  self->fraction = is_suspended (lease) ? MAX (lease->progress, 0) : lease->progress;
+  self->fraction = inf_lease_view_is_suspended (lease) ? MAX (lease->progress, 0) : lease->progress;
   self->name = g_strdup (*name ? name : _ ("Unnamed program"));
   /* Translators: job name, submitter name */
   self->heading = g_strdup_printf (_ ("%s for %s"), self->name, lease->submitter_name);

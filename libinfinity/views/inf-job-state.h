@@ -30,3 +30,4 @@ typedef enum
 extern const char *const inf_job_state_names[]; /* ends with NULL */
 
 const char *inf_job_state_to_text (InfJobState state);
+const char *inf_state_get_label (const char *name);

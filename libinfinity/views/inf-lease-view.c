@@ -1,5 +1,7 @@
 #include "libinfinity/views/inf-lease-view.h"
 
+#include "libinfinity/views/inf-job-view.h"
+
 static const char *const state_names[]
     = { "leased", "staging", "ready", "running", "stopped", "closed", NULL };
 
@@ -66,3 +68,19 @@ static const InfField lease_fields[] = {
 };
 const InfRecordType inf_lease_view_type
     = { "lease view", INF_FIELDS (InfLeaseView, lease_fields), INF_RECORD_DICTIONARY };
+
+/* Returns whether all slots of @lease are suspended. */
+bool
+inf_lease_view_is_suspended (const InfLeaseView *lease)
+{
+  return lease->suspended_slots > 0 && lease->suspended_slots >= lease->slots;
+}
+
+/* Returns: the state as screens show it */
+const char *
+inf_lease_view_get_state_name (const InfLeaseView *lease)
+{
+  if (inf_lease_view_is_suspended (lease))
+    return inf_job_condition_names[INF_JOB_CONDITION_SUSPENDED];
+  return state_names[lease->state];
+}

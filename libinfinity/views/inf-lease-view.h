@@ -62,4 +62,7 @@ typedef struct
 
 extern const InfRecordType inf_lease_view_type;
 
+bool inf_lease_view_is_suspended (const InfLeaseView *lease);
+const char *inf_lease_view_get_state_name (const InfLeaseView *lease);
+
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLeaseView, inf_record_unref)

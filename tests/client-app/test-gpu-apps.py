@@ -39,7 +39,7 @@ def open_script(client):
 
 def run(client):
     client.press("Run")
-    client.wait_shows("Finished in")
+    client.wait_shows("Done in")
 
 
 def main():

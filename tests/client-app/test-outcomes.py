@@ -275,7 +275,6 @@ CASES = [
     Case(failed_array, "failed", says=("3 of 10 tasks", "no such seed"), remedy="fix", hint="job retry",
          button="Retry"),
 ]
-APP_STATES = {"queued": "Waiting", "done": "Finished"}
 
 
 def check_texts(case, screen, text):
@@ -308,7 +307,7 @@ def check_apps(grid, case, job):
     grid.client.bring_to_front()
     show_job(job["id"])
     grid.client.wait_shows(job["id"])
-    state = APP_STATES.get(case.state, case.state.capitalize())
+    state = case.state.capitalize()
     grid.client.wait(state, lambda: any(text.startswith(state) for text in grid.client.texts()))
     for words in case.says:
         grid.client.wait(words, lambda: words.lower() in "\n".join(grid.client.texts()).lower())

@@ -49,7 +49,7 @@ FULL = {
                                               "error": {"code": "exited", "status": 1}, "error-count": 3,
                                               "error-index": 7, "error-position": 6}),
         make_job("primes-4", "running", progress=0.42, **{"progress-text": "step 42 of 100"}),
-        make_job("primes-3", "queued", hosts=[], reason="try --nodes 2",
+        make_job("primes-3", "queued", hosts=[], reason="not enough hosts: 2 of 3 available",
                  cause={"code": "too-few-hosts", "found": 2, "requested": 3}),
         make_job("primes-2", "failed", summary="elm lost its connection", **{"exit-status": 1}),
         make_job("primes-1", "done", result="/", delivery="incomplete"),
@@ -286,8 +286,8 @@ def test_layout(node, window):
             assert window.run("return document.documentElement.scrollWidth <= window.innerWidth"), (state, look)
             window.save_picture(f"{ROOT}/screenshots/web-{state}-{look}.png")
         text = window.run("return document.body.textContent")
-        assert state == "empty" or "Finished, outputs not delivered" in text and "Offline" in text
-        assert state == "empty" or "Not enough nodes: 2 of 3" in text and "--nodes" not in text
+        assert state == "empty" or "Done, outputs not delivered" in text and "Offline" in text
+        assert state == "empty" or "not enough hosts: 2 of 3" in text
         assert state == "empty" or "812 of 900 done, 3 failed" in text
         assert "1 credit per second" in text and "Replicated" not in text
         for part in window.command("Accessibility.getFullAXTree")["nodes"]:

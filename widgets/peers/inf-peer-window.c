@@ -2,6 +2,7 @@
 
 #include "common/inf-hint.h"
 #include "libinfinity/views/host/inf-remote.h"
+#include "libinfinity/views/inf-job-state.h"
 #include "libinfinity/views/inf-member-view.h"
 #include "widgets/files/inf-send-file.h"
 #include "widgets/inf-message-dialog.h"
@@ -93,7 +94,8 @@ add_job (InfPeerWindow *self, const InfLeaseView *job)
   g_autofree char *end = job->is_array ? g_strdup (_ ("Runs until its tasks are done"))
                                        : g_strdup_printf (_ ("Time limit: %s"), limit);
   g_autofree char *title = g_markup_escape_text (job->job_name, -1);
-  g_autofree char *subtitle = g_markup_printf_escaped ("%s\n%s", use, end);
+  const char *state = inf_state_get_label (inf_lease_view_get_state_name (job));
+  g_autofree char *subtitle = g_markup_printf_escaped ("%s\n%s · %s", use, state, end);
 
   adw_preferences_group_add (
       self->jobs, g_object_new (ADW_TYPE_ACTION_ROW, "title", title, "subtitle", subtitle, NULL));

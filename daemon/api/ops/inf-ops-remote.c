@@ -68,6 +68,7 @@ list_leases (InfNode *node, gboolean is_public, GPtrArray *leases)
         .slots = full->slots,
         .memory_bytes = full->memory_bytes,
         .state = full->state,
+        .suspended_slots = full->suspended_slots,
         .since_unix = full->since_unix,
         .time_limit_us = full->time_limit_us,
         .price = full->price,

@@ -199,7 +199,7 @@ static void
 test_lists_progress_and_outcomes (InfClientFixture *fixture, gconstpointer data)
 {
   open_jobs (fixture);
-  g_assert_true (inf_gui_test_shows (fixture->root, "Waiting · 4 of 12 hosts are free"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "Queued · 4 of 12 hosts are free"));
   g_assert_true (inf_gui_test_shows (fixture->root, "Running · 42 % · step 4,200"));
   g_assert_true (inf_gui_test_shows (fixture->root, "500,000,500,000 · Product of"));
   g_assert_true (inf_gui_test_shows (fixture->root, "Failed · numbers.txt, line 4,711"));

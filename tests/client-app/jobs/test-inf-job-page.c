@@ -80,7 +80,7 @@ test_running_job (InfClientFixture *fixture, gconstpointer data)
   INF_GUI_WAIT (is_log_in_window (fixture));
   inf_gui_test_screenshot (GTK_WINDOW (fixture->window), "client-job-idle");
   inf_jobs_scenario_tell (fixture->node, RUNNING, "{'condition': <'cancelling'>}");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Cancelling…"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Cancelling"));
 }
 
 static void

@@ -292,7 +292,7 @@ test_answer_and_download (InfClientFixture *fixture, gconstpointer data)
       " 'started-unix': <@x 1700000000000000>, 'elapsed-us': <@x 800000>}");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "from elm"));
   g_assert_true (inf_gui_test_shows (fixture->root, "500,000,500,000"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "Finished in 0.8 s"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "Done in 0.8 s"));
   inf_client_fixture_shoot (fixture, "job-done");
   inf_gui_test_click (fixture->root, "_Download");
   choose (fixture);

@@ -7,13 +7,11 @@ const MAX_UPLOAD_BYTES = 63 * 1024 * 1024, LOG_BYTES = 256 * 1024;
 /* The maximum cost that the form shows, and the spec that it is for. */
 let quote = {};
 
-const jobStates = {
-  queued: ["Waiting", "waiting"], planning: ["Reserving Nodes", "busy"], leasing: ["Reserving Nodes", "busy"],
-  staging: ["Uploading", "busy"], checking: ["Starting", "busy"], launching: ["Starting", "busy"],
-  running: ["Running", "busy"], collecting: ["Downloading", "busy"], settling: ["Finishing", "busy"],
-  saving: ["Finishing", "busy"],
-  done: ["Finished", "good"], failed: ["Failed", "bad"], cancelled: ["Cancelled", "waiting"],
+const jobStyles = {
+  queued: "waiting", suspended: "waiting", unreachable: "waiting", done: "good", failed: "bad", cancelled: "waiting",
 };
+
+const listNotices = (job) => [job.notice, job["script-notice"], job.software?.warnings ?? [], job["checkpoint-warning"]].flat();
 
 const deliveries = { withheld: "outputs withheld", incomplete: "outputs not delivered" };
 
@@ -99,32 +97,13 @@ function showUnusable(details, text) {
   setText(details.lastChild, text || "");
 }
 
-function explainCredits(cause) {
-  if (!cause)
-    return "";
-  const time = new Date(cause.time / 1000).toLocaleString([], { dateStyle: "medium", timeStyle: "short" });
-  return "\n" + {
-    "reserved-by-job": `Job ${cause.other} has reserved credits until it ends, by about ${time}`,
-    "reserved-for-host": `Job ${cause.other} has reserved credits until its lost host ${cause.host} returns, or until ${time}`,
-    "next-allowance": `Next daily allowance: ${time}`,
-  }[cause.code] + explainCredits(cause.then);
-}
-
-/* The node's own text for a shortage has advice for the command line. */
-function explain({ cause, reason }) {
-  const unit = { "too-few-hosts": "nodes", "too-many-ranks": "cores" }[cause?.code];
-  if (cause?.code === "too-few-credits")
-    return `Not enough credits: ${exactCredits(cause.free)} of ${exactCredits(cause.needed)} available` + explainCredits(cause.then);
-  return unit ? `Not enough ${unit}: ${cause.found} of ${cause.requested} available` : reason;
-}
-
 function describePlan(plan) {
   if (!plan.possible)
-    return explain(plan);
+    return capitalize(plan.reason);
   const processes = count(plan.hosts.reduce((sum, host) => sum + host.slots, 0), "process", "processes");
   return [
     plan.busy ? "The job will wait for other jobs to end. Estimated price:" : `${processes} on ${count(plan.hosts.length, "node", "nodes")}`,
-    plan.price ? `${withUnit(rate(plan.price))} per second` : "Free",
+    plan.price ? `${withUnit(rate(plan.price))} per second` : plan["worst-case"] ? "Free on these nodes" : "Free",
     "funded-us" in plan && "Your credits may run out before the time limit.",
     plan["on-submitter"] && "This node is one of the hosts. Keep it on until the job ends.",
     plan["far-hosts"]?.length && `${plan["far-hosts"].join(" and ")} are far apart or connected through a relay, so MPI will be slow.`,
@@ -247,6 +226,7 @@ async function showOutputs(job, results) {
 function addControls(row, job) {
   row.append(
     create("div", { className: "answer" }),
+    create("div", { className: "notices" }),
     create("progress", { ariaLabel: `Progress of ${job.name}` }),
     create("details", { className: "nodes" }, create("summary", {}, "Unavailable Nodes"), create("p")),
     create("details", { className: "results", hidden: true, ontoggle: (event) => showOutputs(job, event.target) },
@@ -265,11 +245,12 @@ const describeArray = ({ done, tasks, failed, cancelled }) => [
 ].filter(Boolean).join(", ");
 
 function showJob(row, job) {
-  let [state, style] = jobStates[job.state] || [job.state, ""];
+  const word = job.condition || job.state;
+  let [state, style] = [capitalize(word), jobStyles[word] || "busy"];
   if (deliveries[job.delivery])
     [state, style] = [`${state}, ${deliveries[job.delivery]}`, style === "good" ? "waiting" : style];
-  const hasProgress = job.state === "running" && job.progress >= 0;
-  const message = explain(job) || (isActive(job) ? job["progress-text"] : job["answer-label"] || job.summary);
+  const hasProgress = word === "running" && job.progress >= 0;
+  const message = job.reason || (isActive(job) ? job["progress-text"] : job["answer-label"] || job.summary);
   const place = job.hosts.length ? `on ${job.hosts.join(", ")}` : count(job.nodes, "node", "nodes");
   const answer = job.state === "done" && job.answer || "";
   const limit = job["can-extend"] && `time limit ${count(Math.ceil(job["time-limit-us"] / 60e6), "minute", "minutes")}`;
@@ -279,6 +260,7 @@ function showJob(row, job) {
   if (!row.querySelector(".actions"))
     addControls(row, job);
   setText(row.querySelector(".answer"), /^-?[1-9]\d*$/.test(answer) ? number.format(BigInt(answer)) : answer);
+  setText(row.querySelector(".notices"), listNotices(job).filter(Boolean).join("\n"));
   const bar = row.querySelector("progress");
   if (hasProgress)
     bar.value = job.progress;

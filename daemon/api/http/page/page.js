@@ -19,11 +19,11 @@ const number = new Intl.NumberFormat("en", { maximumFractionDigits: 2 });
 const time = new Intl.DateTimeFormat("en", { dateStyle: "medium", timeStyle: "short" });
 const $ = (id) => document.getElementById(id);
 const count = (n, one, many) => `${number.format(n)} ${n === 1 ? one : many}`;
+const capitalize = (text) => text.charAt(0).toUpperCase() + text.slice(1);
 const withUnit = (text) => `${text} ${text === "1" ? "credit" : "credits"}`;
 /* As in the CLI, only zero is shown as zero, and rates have three significant digits. */
 const credits = (amount) => withUnit((amount / CREDIT).toLocaleString(
   "en", Math.abs(amount) < CREDIT / 10 ? { maximumSignificantDigits: 1 } : { maximumFractionDigits: 1 }));
-const exactCredits = (amount) => (amount / CREDIT).toLocaleString("en", { maximumFractionDigits: 6 });
 const rate = (amount) => (amount / CREDIT).toLocaleString(
   "en", amount < 100 * CREDIT ? { maximumSignificantDigits: 3 } : { maximumFractionDigits: 0 });
 const moment = (unixMicroseconds) => time.format(new Date(unixMicroseconds / 1000));
@@ -82,8 +82,9 @@ function describe(row, title, subtitle, value, style) {
 }
 
 function showLease(row, lease) {
-  const suspended = lease["suspended-slots"] >= lease.slots ? " · Suspended" : "";
-  describe(row, lease.program || "Unknown program", `for ${lease["submitter-name"]} · ${count(lease.slots, "core", "cores")}${suspended}`,
+  const isSuspended = lease["suspended-slots"] >= Math.max(lease.slots, 1);
+  const state = capitalize(isSuspended ? "suspended" : lease.state);
+  describe(row, lease.program || "Unknown program", `for ${lease["submitter-name"]} · ${count(lease.slots, "core", "cores")} · ${state}`,
            `${credits(lease.earned)} earned`);
 }
 
