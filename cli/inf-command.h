@@ -40,6 +40,7 @@ typedef enum
  * @options: (nullable) (array zero-terminated=1): the command's other options
  * @common_options: (nullable): preformatted text that `--help` shows instead of all the options
  * @foreign_options: (nullable): options of other programs to translate or explain
+ * @command_line: (nullable): receives the words from inf_argv_normalize()
  * @columns: (nullable): the columns of a listing, which inf_list_begin() checks before @run
  * @min_arguments: the minimum number of positional arguments
  * @max_arguments: the maximum number of positional arguments
@@ -67,6 +68,7 @@ typedef struct
   const GOptionEntry *options;
   const char *common_options;
   const InfForeignOption *foreign_options;
+  char ***command_line;
   const InfColumn *columns;
   guint min_arguments;
   guint max_arguments;

@@ -336,7 +336,7 @@ check_plan (InfJobSpec *spec, GError **error)
   if (!plan->is_possible && !may_wait)
     {
       g_autofree char *reason = inf_job_report_explain_plan (plan);
-      g_autofree char *hint = inf_remedy_hint_for_cause (plan->cause);
+      g_autofree char *hint = inf_remedy_hint_for_cause (plan->cause, NULL);
 
       inf_error_set (error, INF_ERROR_NO_HOSTS, "%s%s", reason, hint);
       return NULL;
@@ -644,7 +644,10 @@ run_submit (char **arguments, GError **error)
       line = g_strconcat (is_parsable && job && *job->slurm_job_id ? job->slurm_job_id : id, "\n",
                           NULL);
       /* People use the job's name; the id is for scripts. */
-      if (!job || inf_list_options.is_quiet || !inf_terminal_is_stdout ())
+      bool prints_id = !job || inf_list_options.is_quiet || !inf_terminal_is_stdout ();
+      if (prints_id && !inf_list_options.is_quiet)
+        inf_terminal_message ("The job's id is on standard output, for scripts.");
+      if (prints_id)
         inf_terminal_print (line);
       return INF_EXIT_SUCCESS;
     }
@@ -758,6 +761,7 @@ const InfCommand inf_commands_run[] = {
     .options = run_options,
     .common_options = common_options,
     .foreign_options = inf_cluster_options,
+    .command_line = &inf_job_options.command_line,
     .min_arguments = 1,
     .max_arguments = INF_ANY_NUMBER,
     .is_strict = TRUE,
@@ -779,6 +783,7 @@ const InfCommand inf_commands_run[] = {
     .options = submit_options,
     .common_options = common_options,
     .foreign_options = inf_cluster_options,
+    .command_line = &inf_job_options.command_line,
     .min_arguments = 1,
     .max_arguments = INF_ANY_NUMBER,
     .is_strict = TRUE,

@@ -2,11 +2,14 @@
 
 #include "cli/inf-daemon-connection.h"
 #include "cli/inf-text.h"
+#include "cli/job/inf-submit-options.h"
 #include "common/inf-credits.h"
 #include "common/inf-hint.h"
 #include "common/inf-network-advice.h"
 #include "libinfinity/client/inf-reply.h"
 #include "libinfinity/views/inf-member-view.h"
+
+#include <string.h>
 
 /* Turns a remedy into a line for the terminal. A path from a host is never part of a command there,
  * so pasting that sends nothing without the question. */
@@ -14,55 +17,135 @@
 #define MIB (1 << 20)
 /* About a day of one node at the default price. */
 #define SUGGESTED_GRANT "100000"
+#define SHARE_GPUS "an owner can share cards with 'infinity host set --gpus all'"
+
+/* The options for the keys of a job spec. The user may have written @synonym instead. */
+static const struct
+{
+  const char *key;
+  const char *option;
+  const char *synonym;
+} setting_options[] = {
+  { "nodes", "--nodes" },
+  { "ranks", "-n", "--ranks" },
+  { "slots", "--slots" },
+  { "cpus-per-rank", "--cpus-per-rank" },
+  { "memory-bytes", "--memory", "--mem" },
+  { "gpus", "--gpus" },
+  { "gpu-memory-bytes", "--gpu-memory" },
+  { "time-limit-us", "--time-limit", "--time" },
+  { "max-price-ucredits", "--max-price" },
+  { "retries", "--retries" },
+};
 
 static char *
-format_memory_option (guint64 size_bytes)
+format_size (guint64 size_bytes)
 {
   guint64 size_mib = size_bytes / MIB;
 
   if (size_mib % 1024 == 0)
-    return g_strdup_printf ("--memory %" G_GUINT64_FORMAT "G", size_mib / 1024);
-  return g_strdup_printf ("--memory %" G_GUINT64_FORMAT "M", size_mib);
+    return g_strdup_printf ("%" G_GUINT64_FORMAT "G", size_mib / 1024);
+  return g_strdup_printf ("%" G_GUINT64_FORMAT "M", size_mib);
 }
 
 static char *
-format_time_option (guint64 limit_us)
+format_time (guint64 limit_us)
 {
   guint64 seconds = limit_us / G_USEC_PER_SEC;
 
   if (seconds % 3600 == 0)
-    return g_strdup_printf ("--time-limit %" G_GUINT64_FORMAT "h", seconds / 3600);
+    return g_strdup_printf ("%" G_GUINT64_FORMAT "h", seconds / 3600);
   if (seconds % 60 == 0)
-    return g_strdup_printf ("--time-limit %" G_GUINT64_FORMAT "m", seconds / 60);
-  return g_strdup_printf ("--time-limit %" G_GUINT64_FORMAT "s", seconds);
+    return g_strdup_printf ("%" G_GUINT64_FORMAT "m", seconds / 60);
+  return g_strdup_printf ("%" G_GUINT64_FORMAT "s", seconds);
 }
 
-/* Returns: (transfer full) (nullable): the option that applies @remedy */
+/* Returns: (transfer full) (nullable): the value of @key as its option takes it */
+static char *
+format_value (GVariant *settings, const char *key)
+{
+  InfUnit unit = inf_record_find_field (&inf_job_spec_type, key)->unit;
+  guint32 count;
+  guint64 amount;
+
+  if (g_variant_lookup (settings, key, "u", &count))
+    return g_strdup_printf ("%u", count);
+  if (!g_variant_lookup (settings, key, "t", &amount))
+    return NULL;
+  if (unit == INF_UNIT_MICROCREDITS)
+    return inf_ucredits_to_text ((gint64)MIN (amount, G_MAXINT64));
+  if (unit == INF_UNIT_MICROSECONDS)
+    return format_time (amount);
+  return amount > 0 ? format_size (amount) : NULL;
+}
+
+/* Returns: (transfer full) (nullable): the options that apply @remedy */
 static char *
 format_option (const InfRemedy *remedy)
 {
-  g_autofree char *price = inf_ucredits_to_text ((gint64)MIN (remedy->value, G_MAXINT64));
-  guint count = MIN (remedy->value, G_MAXUINT);
+  g_autoptr (GVariant) settings = inf_remedy_dup_settings (remedy);
+  g_autoptr (GString) text = g_string_new (NULL);
 
-  switch (remedy->code)
+  if (inf_remedy_sends_more (remedy))
+    return g_strdup ("--send-missing");
+  for (guint i = 0; i < G_N_ELEMENTS (setting_options); i++)
     {
-    case INF_REMEDY_SLOTS:
-      return g_strdup_printf ("--slots %u", count);
-    case INF_REMEDY_NODES:
-      return g_strdup_printf ("--nodes %u", count);
-    case INF_REMEDY_RANKS:
-      return g_strdup_printf ("-n %u", count);
-    case INF_REMEDY_RETRIES:
-      return g_strdup_printf ("--retries %u", count);
-    case INF_REMEDY_MAX_PRICE:
-      return g_strconcat ("--max-price ", price, NULL);
-    case INF_REMEDY_MEMORY:
-      return format_memory_option (remedy->value);
-    case INF_REMEDY_TIME_LIMIT:
-      return format_time_option (remedy->value);
-    default:
-      return inf_remedy_sends_more (remedy) ? g_strdup ("--send-missing") : NULL;
+      g_autofree char *value = format_value (settings, setting_options[i].key);
+
+      if (value)
+        g_string_append_printf (text, " %s %s", setting_options[i].option, value);
     }
+  return text->len > 0 ? g_strdup (text->str + 1) : NULL;
+}
+
+/* @word: a normalized option */
+static bool
+is_replaced (const char *word, GVariant *settings)
+{
+  g_autofree char *option = g_strndup (word, strcspn (word, "="));
+
+  for (guint i = 0; i < G_N_ELEMENTS (setting_options); i++)
+    if (g_str_equal (option, setting_options[i].option)
+        || g_strcmp0 (option, setting_options[i].synonym) == 0)
+      return g_variant_lookup (settings, setting_options[i].key, "*", NULL);
+  return false;
+}
+
+static void
+append_word (GString *command, const char *word)
+{
+  static const char plain[] = G_CSET_a_2_z G_CSET_A_2_Z G_CSET_DIGITS "%+,-./:=@_";
+  bool is_plain = *word && strspn (word, plain) == strlen (word);
+  g_autofree char *quoted = is_plain ? g_strdup (word) : g_shell_quote (word);
+
+  g_string_append_printf (command, " %s", quoted);
+}
+
+/* Returns: (transfer full) (nullable): the user's command with the settings of @remedy, unless it
+ *   has characters that a hint cannot show */
+static char *
+format_command (const InfRemedy *remedy, const char *queued_name)
+{
+  g_autoptr (GString) command = g_string_new ("infinity");
+  g_autofree char *options = format_option (remedy);
+  char **word = inf_job_options.command_line;
+
+  if (!word || !options)
+    return NULL;
+  if (queued_name)
+    {
+      g_string_append (command, " job cancel");
+      append_word (command, queued_name);
+      g_string_append (command, " && infinity");
+    }
+  g_string_append_printf (command, " %s %s", *word++, options);
+  for (; *word && g_str_has_prefix (*word, "--") && !g_str_equal (*word, "--"); word++)
+    if (!is_replaced (*word, remedy->settings))
+      append_word (command, *word);
+  for (; *word; word++)
+    append_word (command, *word);
+  g_autofree char *safe = inf_text_make_safe (command->str);
+  return g_str_equal (safe, command->str) && !strchr (safe, '\n') ? g_steal_pointer (&safe) : NULL;
 }
 
 /* Returns: (transfer full): how to repeat the job @name with @option, which may be %NULL */
@@ -144,6 +227,7 @@ describe (const InfRemedy *remedy, const char *name)
     case INF_REMEDY_MAX_PRICE:
     case INF_REMEDY_MEMORY:
     case INF_REMEDY_TIME_LIMIT:
+    case INF_REMEDY_FIT:
     case INF_REMEDY_REPEAT:
       return g_steal_pointer (&repeat);
     case INF_REMEDY_RETRIES:
@@ -158,6 +242,10 @@ describe (const InfRemedy *remedy, const char *name)
           "the job %s%s%shad no internet access; request it with --internet, or "
           "send the downloaded files with --with",
           *names ? "tried to reach " : "", names, *names ? ", but " : "");
+    case INF_REMEDY_COMMAND:
+      return g_strdup_printf ("correct the command, and submit it again; if a file was at fault, "
+                              "fix it and run 'infinity job retry %s'",
+                              name);
     case INF_REMEDY_PROGRAM:
       return g_strdup_printf ("give the program's path to send it with the job, or ask host owners "
                               "to run 'infinity host set --offers %s'",
@@ -171,9 +259,8 @@ describe (const InfRemedy *remedy, const char *name)
           "hosts must allow the domains in --internet=DOMAINS, or all domains without it; their "
           "owners can run 'infinity host set --internet DOMAINS' or '--internet=yes'");
     case INF_REMEDY_NO_GPUS:
-      return g_strdup ("an owner can share cards with 'infinity host set --gpus all', or you can "
-                       "request less, or run "
-                       "on processors with '--gpus 0'");
+      return g_strdup_printf (SHARE_GPUS ", or you can run on processors with '%s'",
+                              option ?: "--gpus 0");
     case INF_REMEDY_OTHER_GPU:
       return g_strdup_printf ("if the program is right, the card or its driver may be too old for "
                               "it; try another kind with --gpus '%s:%u'",
@@ -223,14 +310,21 @@ inf_remedy_hint_for_job (const InfJobView *job)
   return format_hint (&job->remedy, job->name);
 }
 
-/* Likewise for the @cause (nullable) of a plan. */
+/* Likewise for the @cause (nullable) of this command's plan.
+ * @queued_name: (nullable): the job that this command has submitted anyway */
 char *
-inf_remedy_hint_for_cause (const InfCause *cause)
+inf_remedy_hint_for_cause (const InfCause *cause, const char *queued_name)
 {
   g_autoptr (InfRemedy) remedy = inf_cause_dup_remedy (cause);
 
   /* There is no job to repeat. */
   if (remedy->code >= INF_REMEDY_FIX)
     return g_strdup ("");
-  return format_hint (remedy, "");
+  g_autofree char *command
+      = inf_remedy_has_settings (remedy) ? format_command (remedy, queued_name) : NULL;
+  if (!command)
+    return format_hint (remedy, "");
+  if (remedy->code == INF_REMEDY_NO_GPUS)
+    return g_strconcat (INF_HINT SHARE_GPUS "; without a GPU, this fits: ", command, NULL);
+  return g_strconcat (INF_HINT "this fits: ", command, NULL);
 }

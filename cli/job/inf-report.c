@@ -684,7 +684,7 @@ inf_job_report_dry_run (const InfPlanView *plan, const InfSoftwareView *software
   g_autofree char *inputs = format_inputs (plan, software);
   g_autofree char *description = software ? describe_software (software) : NULL;
   g_autofree char *safe = software ? inf_text_make_safe (description) : NULL;
-  g_autofree char *hint = inf_remedy_hint_for_cause (plan->cause);
+  g_autofree char *hint = inf_remedy_hint_for_cause (plan->cause, NULL);
   gboolean is_array = plan->n_tasks > 0;
 
   if (plan->is_possible)
@@ -772,13 +772,15 @@ inf_job_report_submitted (const InfPlanView *plan, const InfJobView *job, gboole
   g_autofree char *name = inf_text_make_safe (job->name);
   g_autofree char *reason = inf_text_make_safe (job->reason);
   g_autofree char *text = format_plan (plan, FALSE), *rate = format_rate (plan);
-  g_autofree char *hint = inf_remedy_hint_for_cause (plan->cause);
+  g_autofree char *hint = inf_remedy_hint_for_cause (plan->cause, job->name);
   g_autofree char *inputs = format_inputs (plan, job->has_software ? &job->software : NULL);
   InfPlanView without_hosts = *plan;
 
   without_hosts.is_busy = TRUE;
   g_autofree char *estimate = format_rate (&without_hosts);
-  if (!plan->is_possible)
+  if (inf_cause_is (plan->cause, INF_CAUSE_TOO_LARGE))
+    inf_terminal_message ("Submitted %s, but %s.%s%s", name, plan->reason, inputs, hint);
+  else if (!plan->is_possible)
     inf_terminal_message ("Submitted %s. Waiting for %s: %s.%s%s", name,
                           inf_cause_is (plan->cause, INF_CAUSE_TOO_FEW_CREDITS) ? "credits"
                                                                                 : "hosts",

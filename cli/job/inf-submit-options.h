@@ -6,6 +6,7 @@
 /* The options of `run` and `submit`, as the user wrote them. */
 typedef struct
 {
+  char **command_line;     /* the command's name, its normalized options and its arguments */
   InfRecordOptions fields; /* those that the job spec's table declares */
 
   /* Other spellings for some of those fields. */

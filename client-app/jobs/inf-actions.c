@@ -411,15 +411,14 @@ on_spec_to_edit (GObject *proxy, GAsyncResult *result, gpointer user_data)
     edit (self, spec);
 }
 
-/* Asks about the paths of the remedy, or opens the form with its setting. */
+/* Asks about the paths of the remedy, or opens the form with its settings. */
 static void
 on_spec_to_remedy (GObject *proxy, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (Start) start = user_data;
   InfJobActions *self = start->actions;
   const InfJobView *job = &start->job->view;
-  const char *key;
-  g_autoptr (GVariant) value = inf_remedy_get_setting (&job->remedy, &key);
+  g_autoptr (GVariant) settings = inf_remedy_dup_settings (&job->remedy);
 
   start->spec = finish_get_spec (self, proxy, result);
   if (!start->spec || !inf_client_model_is_up (self->model))
@@ -433,8 +432,14 @@ on_spec_to_remedy (GObject *proxy, GAsyncResult *result, gpointer user_data)
                                       g_steal_pointer (&start));
       return;
     }
-  if (value)
-    inf_field_set (inf_record_find_field (&inf_job_spec_type, key), start->spec, value, NULL);
+  for (guint i = 0; i < inf_job_spec_type.n_fields; i++)
+    {
+      const InfField *field = &inf_job_spec_type.fields[i];
+      g_autoptr (GVariant) value = g_variant_lookup_value (settings, field->name, NULL);
+
+      if (value)
+        inf_field_set (field, start->spec, value, NULL);
+    }
   edit (self, start->spec);
 }
 

@@ -493,12 +493,12 @@ on_retry_clicked (InfClientSubmit *self)
 static void
 on_plan_button_clicked (InfClientSubmit *self)
 {
-  const char *field = self->plan->text.button_field;
+  GVariant *settings = self->plan->text.button_settings;
 
   if (self->submitting)
     inf_copy_op_cancel (self->submitting);
-  else if (*field)
-    inf_job_draft_set (self->draft, field, self->plan->text.button_value);
+  else if (settings && g_variant_n_children (settings) > 0)
+    inf_job_draft_apply (self->draft, settings);
   else if (self->plan->text.invites)
     gtk_widget_activate_action (GTK_WIDGET (self), "win.invite", NULL);
   else

@@ -952,6 +952,22 @@ inf_job_draft_set (InfJobDraft *self, const char *field, const char *text)
     check_for_script (self);
 }
 
+/* Sets the fields in @settings, an `a{sv}` with keys of a job spec. */
+void
+inf_job_draft_apply (InfJobDraft *self, GVariant *settings)
+{
+  for (guint i = 0; i < inf_job_spec_type.n_fields; i++)
+    {
+      const InfField *field = &inf_job_spec_type.fields[i];
+      g_autoptr (GVariant) value = g_variant_lookup_value (settings, field->name, NULL);
+      g_autofree char *text = value ? inf_job_field_format (field, value) : NULL;
+
+      if (text)
+        set_value (self, field->name, text);
+    }
+  update (self);
+}
+
 /* Restores the defaults of the advanced settings, including those that have no row. */
 void
 inf_job_draft_reset_advanced (InfJobDraft *self)

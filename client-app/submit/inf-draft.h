@@ -77,6 +77,7 @@ const InfBuiltin *inf_job_draft_get_builtin (InfJobDraft *self);
 
 const char *inf_job_draft_get (InfJobDraft *self, const char *field);
 void inf_job_draft_set (InfJobDraft *self, const char *field, const char *text);
+void inf_job_draft_apply (InfJobDraft *self, GVariant *settings);
 void inf_job_draft_suggest_command (InfJobDraft *self, const char *command);
 char *inf_job_draft_dup_program (InfJobDraft *self);
 const char *inf_job_draft_find_interpreter (const char *path);

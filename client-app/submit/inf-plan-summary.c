@@ -19,8 +19,7 @@ static const InfField fields[] = {
   { "unusable", INF_STRING (InfPlanText, unusable) },
   { "warning", INF_STRING (InfPlanText, warning) },
   { "button", INF_STRING (InfPlanText, button) },
-  { "button-field", INF_STRING (InfPlanText, button_field) },
-  { "button-value", INF_STRING (InfPlanText, button_value) },
+  { "button-settings", INF_DICTIONARY (InfPlanText, button_settings) },
   { "invites", INF_BOOLEAN (InfPlanText, invites) },
   { "queues", INF_BOOLEAN (InfPlanText, queues) },
   { "can-run", INF_BOOLEAN (InfPlanText, can_run) },
@@ -97,6 +96,10 @@ describe_cost (const InfPlanView *plan)
     }
   g_autofree char *price = inf_ui_format_price (price_ucredits);
   g_autofree char *slots = g_strdup_printf (ngettext ("%u core", "%u cores", n_slots), n_slots);
+  /* The plan of an array has the first task's host, which may be this node. */
+  if (plan->n_tasks > 0 && price_ucredits == 0 && plan->worst_case > 0)
+    /* Translators: %s is a number of cores */
+    return g_strdup_printf (_ ("At the nodes’ prices · %s for each running task"), slots);
   if (plan->n_tasks > 0)
     /* Translators: price per second, number of cores */
     return g_strdup_printf (_ ("%s · %s for each running task"), price, slots);
@@ -240,28 +243,24 @@ show_impossible (InfPlanSummary *self, const InfPlanView *plan, const InfJobSpec
 {
   g_autofree char *translated = inf_cause_explain (plan->cause, INF_CAUSE_STYLE_SENTENCE);
   g_autoptr (InfRemedy) remedy = inf_cause_dup_remedy (plan->cause);
-  const char *key;
-  g_autoptr (GVariant) value = inf_remedy_get_setting (remedy, &key);
-  g_autofree char *label = value ? inf_remedy_text_format_label (remedy) : NULL;
-  g_autofree char *value_text
-      = value ? inf_job_field_format (inf_record_find_field (&inf_job_spec_type, key), value)
-              : NULL;
-  g_autofree char *advice = value ? inf_remedy_text_describe (remedy) : NULL;
+  g_autoptr (GVariant) settings = inf_remedy_dup_settings (remedy);
+  bool has_settings = g_variant_n_children (settings) > 0;
+  g_autofree char *label = has_settings ? inf_remedy_text_format_label (remedy) : NULL;
+  g_autofree char *advice = has_settings ? inf_remedy_text_describe (remedy) : NULL;
   g_autofree char *detail = g_strjoin (" ", translated ?: plan->reason, advice, NULL);
   gboolean lacks_nodes = inf_cause_is (plan->cause, INF_CAUSE_TOO_FEW_HOSTS)
                          || inf_cause_is (plan->cause, INF_CAUSE_TOO_MANY_RANKS);
 
-  text->invites = lacks_nodes && !value && self->is_alone;
+  text->invites = lacks_nodes && !has_settings && self->is_alone;
   /* Nodes may come online later. */
-  text->queues = spec->wait_for_hosts || (lacks_nodes && !value && !text->invites);
+  text->queues = spec->wait_for_hosts || (lacks_nodes && !has_settings && !text->invites);
   text->can_run = text->queues;
   text->n_nodes = MAX (spec->nodes, 1);
   text->title
       = text->invites ? _ ("This grid has no other nodes yet") : _ ("The job cannot run now");
   text->detail = detail;
   text->button = text->invites ? _ ("Invite") : label;
-  text->button_field = key;
-  text->button_value = value_text;
+  text->button_settings = settings;
   inf_item_set_record (self, text);
 }
 

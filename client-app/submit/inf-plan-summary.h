@@ -13,10 +13,9 @@ typedef struct
   const char *detail;
   const char *unusable; /* a line for each node that the job cannot use */
   const char *warning;
-  const char *button;       /* the label of a button that helps, or empty */
-  const char *button_field; /* the field of the draft that it sets, or empty */
-  const char *button_value;
-  gboolean invites; /* whether that button invites nodes */
+  const char *button;        /* the label of a button that helps, or empty */
+  GVariant *button_settings; /* the fields of the job spec that it sets, as an `a{sv}` */
+  gboolean invites;          /* whether that button invites nodes */
   gboolean can_run;
   gboolean queues;            /* whether the job would wait for nodes */
   guint n_nodes;              /* how many the job asks for or gets */

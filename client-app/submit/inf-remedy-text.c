@@ -36,6 +36,8 @@ format_setting (const InfRemedy *remedy)
       return g_strdup (_ ("Run as a Workflow"));
     case INF_REMEDY_REQUEST_INTERNET:
       return g_strdup (_ ("Request Internet Access"));
+    case INF_REMEDY_FIT:
+      return g_strdup (_ ("Fit to the Grid"));
     case INF_REMEDY_NO_GPUS:
       return g_strdup (_ ("Use No GPU"));
     case INF_REMEDY_OTHER_GPU:
@@ -88,6 +90,7 @@ describe (const InfRemedy *remedy)
 {
   static const char *const sentences[INF_N_REMEDIES] = {
     [INF_REMEDY_RETRIES] = N_ ("A job with retries would move to a free node, and start again."),
+    [INF_REMEDY_COMMAND] = N_ ("The command or its arguments may be wrong."),
     [INF_REMEDY_WORKFLOW] = N_ ("The job calls sbatch, which works only in a workflow."),
     [INF_REMEDY_REQUEST_INTERNET] = N_ ("The job had no internet access."),
     [INF_REMEDY_NO_GPUS] = N_ ("An owner can share a card on the host app’s Sharing page, or the "

@@ -492,7 +492,11 @@ place_job (InfDispatcher *self, const InfJobPlanner *planner, InfSchedule *sched
       decide_on_submitter (self, planner, entry, &job->request);
     }
   job->expected_us = MIN (expect_duration_us (self, spec), job->request.time_limit_us);
-  return inf_schedule_place (schedule, job);
+  g_autoptr (InfPlan) plan = inf_schedule_place (schedule, job);
+  /* The schedule leaves time limits to the hosts, so a user's plan is always checked. */
+  if (plan && (!entry || plan->code == INF_ERROR_NO_HOSTS))
+    return inf_job_planner_check_size (planner, spec, &job->request, plan);
+  return g_steal_pointer (&plan);
 }
 
 /* An outage of a few seconds marks a host as offline. That must not fail a job that has been

@@ -16,6 +16,8 @@ const char *const inf_remedy_names[INF_N_REMEDIES + 1] = {
   [INF_REMEDY_SEPARATE_FOLDERS] = "separate-folders",
   [INF_REMEDY_WORKFLOW] = "workflow",
   [INF_REMEDY_REQUEST_INTERNET] = "request-internet",
+  [INF_REMEDY_FIT] = "fit",
+  [INF_REMEDY_COMMAND] = "command",
   [INF_REMEDY_PROGRAM] = "program",
   [INF_REMEDY_CPUS_PER_RANK] = "cpus-per-rank",
   [INF_REMEDY_HOSTS] = "hosts",
@@ -50,20 +52,23 @@ static const InfField fields[] = {
   { "repeated", INF_STRV (InfRemedy, repeated), .flags = INF_FIELD_OPTIONAL,
     .help = "If it sends paths with a new job, the first 100 files to which that would append the "
             "same rows again" },
+  { "settings", INF_DICTIONARY (InfRemedy, settings), .flags = INF_FIELD_OPTIONAL,
+    .help = "For a job that is too large, the keys of its spec with the values that fit" },
 };
 
 const InfRecordType inf_remedy_type
     = { "remedy", INF_FIELDS (InfRemedy, fields), INF_RECORD_DICTIONARY };
 
-/**
- * inf_remedy_get_setting:
- * @ret_key: (out): the key of a job spec
- *
- * Returns: (transfer full) (nullable): the new value of that key, or %NULL if @remedy is not one
- *   that changes a setting
- */
+/* Returns whether @remedy has the settings with which a job fits. */
+bool
+inf_remedy_has_settings (const InfRemedy *remedy)
+{
+  return remedy->settings && g_variant_n_children (remedy->settings) > 0;
+}
+
+/* Returns: (transfer full): the keys of a job spec that @remedy changes, as an `a{sv}` */
 GVariant *
-inf_remedy_get_setting (const InfRemedy *remedy, const char **ret_key)
+inf_remedy_dup_settings (const InfRemedy *remedy)
 {
   static const struct
   {
@@ -83,23 +88,32 @@ inf_remedy_get_setting (const InfRemedy *remedy, const char **ret_key)
     [INF_REMEDY_NO_GPUS] = { "ignore-gpus", 'b' },
     [INF_REMEDY_OTHER_GPU] = { "gpu-type", 'n' },
   };
+  g_auto (GVariantDict) changes = G_VARIANT_DICT_INIT (NULL);
+  const char *key = settings[remedy->code].key;
 
-  *ret_key = settings[remedy->code].key;
+  if (inf_remedy_has_settings (remedy))
+    return g_variant_ref (remedy->settings);
   switch (settings[remedy->code].type)
     {
     case 'u':
-      return g_variant_ref_sink (g_variant_new_uint32 (MIN (remedy->value, G_MAXINT32)));
+      g_variant_dict_insert (&changes, key, "u", (guint32)MIN (remedy->value, G_MAXINT32));
+      break;
     case 't':
-      return g_variant_ref_sink (g_variant_new_uint64 (remedy->value));
+      g_variant_dict_insert (&changes, key, "t", remedy->value);
+      break;
     case 'b':
-      return g_variant_ref_sink (g_variant_new_boolean (TRUE));
+      g_variant_dict_insert (&changes, key, "b", TRUE);
+      break;
     case 's':
-      return g_variant_ref_sink (g_variant_new_string (INF_NAME_LIST_ALL));
+      g_variant_dict_insert (&changes, key, "s", INF_NAME_LIST_ALL);
+      break;
     case 'n':
-      return g_variant_ref_sink (g_variant_new_string (remedy->names[0] ?: ""));
+      g_variant_dict_insert (&changes, key, "s", remedy->names[0] ?: "");
+      break;
     default:
-      return NULL;
+      break;
     }
+  return g_variant_ref_sink (g_variant_dict_end (&changes));
 }
 
 /* Returns whether @remedy is a change to the job that no retry can make. */

@@ -7,7 +7,7 @@ typedef enum
 {
   INF_REMEDY_NONE,
 
-  /* A setting of the job changes; see inf_remedy_get_setting(). */
+  /* A setting of the job changes; see inf_remedy_dup_settings(). */
   INF_REMEDY_SLOTS,
   INF_REMEDY_NODES,
   INF_REMEDY_RANKS,
@@ -18,8 +18,10 @@ typedef enum
   INF_REMEDY_SEPARATE_FOLDERS,
   INF_REMEDY_WORKFLOW,
   INF_REMEDY_REQUEST_INTERNET,
+  INF_REMEDY_FIT,
 
   /* The user must edit the job. */
+  INF_REMEDY_COMMAND,
   INF_REMEDY_PROGRAM,
   INF_REMEDY_CPUS_PER_RANK,
   INF_REMEDY_HOSTS,
@@ -67,7 +69,8 @@ typedef struct
 extern const char *const inf_remedy_names[]; /* ends with NULL */
 extern const InfRecordType inf_remedy_type;
 
-GVariant *inf_remedy_get_setting (const InfRemedy *remedy, const char **ret_key);
+bool inf_remedy_has_settings (const InfRemedy *remedy);
+GVariant *inf_remedy_dup_settings (const InfRemedy *remedy);
 gboolean inf_remedy_needs_edit (const InfRemedy *remedy);
 gboolean inf_remedy_sends_more (const InfRemedy *remedy);
 char *inf_remedy_list_paths (const InfRemedy *remedy);

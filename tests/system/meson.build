@@ -437,6 +437,8 @@ foreach group : ['cgroups', 'signals']
   test('grid-suspension-' + group, find_program('test-suspension.py'), args: [meson.project_build_root(), group],
     suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 600, depends: grid_programs, priority: 1)
 endforeach
+test('grid-advice', find_program('test-advice.py'), args: meson.project_build_root(),
+  suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 300, depends: grid_programs)
 test('grid-large', find_program('test-large-grid.py'), args: meson.project_build_root(),
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 600, depends: grid_programs, priority: 1)
 test('grid-gpu-owner', find_program('test-gpu-owner.py'), args: meson.project_build_root(),

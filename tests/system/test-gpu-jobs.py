@@ -62,7 +62,7 @@ def refusals(grid):
         expect_words(grid.type(f"! infinity submit {arguments} 2>&1"), *phrases)
 
     grid.script("job.sh", "#SBATCH --gres=gpu:1 -o log\necho ran")
-    refuse("job.sh", "no host shares a suitable GPU", "'infinity host set --gpus all'", "'--gpus 0'")
+    refuse("job.sh", "no host shares a suitable GPU", "'infinity host set --gpus all'", "infinity submit --gpus 0 job.sh")
     refuse("--gpus 1 -N 2 true", "one host")
     refuse("--gpus 1g.5gb:1 true", "whole cards")
     refuse("--gpus= true", "missing")

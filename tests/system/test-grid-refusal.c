@@ -97,7 +97,7 @@ test_stops_fitting (void)
   grid_assert_prints (grid,
                       "await 'grep -q ^status /tmp/run'; cat /tmp/run\n"
                       "infinity job show $(grep -o 'taskadd-[0-9]*' /tmp/run)",
-                      "*0 of 1 available.\nhint: try --slots 1\nstatus 125\n*Unavailable: *elm: *");
+                      "*at most 1 possible.\nhint: try --slots 1\nstatus 125\n*too large*");
   grid_must (grid, "elm", "job", "cancel", job, NULL);
   grid_set (grid, "elm", "--slots", "2", "slots-total", 2);
   grid_await_clean (grid);
@@ -117,15 +117,17 @@ test_all_slots_after_another_job (void)
 static void
 test_too_many_slots (void)
 {
-  EXPECT_REFUSAL (OPTIONS ("--slots", "3"), "elm: 2 of 2 cores free, 3 needed", "try --slots 2");
+  EXPECT_REFUSAL (OPTIONS ("--slots", "3"), "3 cores per host requested, at most 2 possible",
+                  "infinity run --slots 2 ");
 }
 
 static void
 test_too_much_memory (void)
 {
   grid_set (grid, "elm", "--memory", "512M", "memory-bytes", 512 << 20);
-  EXPECT_REFUSAL (OPTIONS ("--memory", "600M"), "elm: 512 MiB of memory, 600 MiB needed",
-                  "try --memory 512M");
+  EXPECT_REFUSAL (OPTIONS ("--memory", "600M"),
+                  "600 MiB of memory per host requested, at most 512 MiB",
+                  "infinity run --memory 512M ");
   grid_must (grid, "elm", "host", "set", "--memory", "0", NULL);
 }
 
@@ -137,13 +139,22 @@ test_price_above_maximum (void)
 }
 
 static void
+remove_max_time (void)
+{
+  grid_must (grid, "elm", "host", "set", "--max-time", "0", NULL);
+  grid_assert_prints (grid, "await 'infinity run --dry-run /bin/true 2>&1 | grep -q Would'", "*");
+}
+
+static void
 test_too_long (void)
 {
   grid_must (grid, "elm", "host", "set", "--max-time", "30s", NULL);
-  EXPECT_REFUSAL (OPTIONS ("--time-limit", "61s"), "elm: lease refused: ", "30 s, but 61 s",
-                  "shorter time limit");
+  grid_assert_prints (grid, "await 'infinity run --dry-run /bin/true 2>&1 | grep -q too.large'",
+                      "*");
+  EXPECT_REFUSAL (OPTIONS ("--time-limit", "61s"), "at most 30 s possible",
+                  "infinity run --time-limit 30s ");
   grid_must (grid, "oak", "run", "--time-limit", "30s", payload, "try", NULL);
-  grid_must (grid, "elm", "host", "set", "--max-time", "0", NULL);
+  remove_max_time ();
 }
 
 static void
@@ -155,7 +166,7 @@ test_queued_job_gives_the_reason (void)
                       "await 'infinity jobs | grep -q \"queued.*30 s, but 61 s\"'\n"
                       "infinity job cancel $id",
                       "Cancelled job *");
-  grid_must (grid, "elm", "host", "set", "--max-time", "0", NULL);
+  remove_max_time ();
   grid_await_clean (grid);
 }
 
@@ -180,7 +191,8 @@ test_not_enough_credits (void)
 static void
 test_too_few_hosts (void)
 {
-  EXPECT_REFUSAL (OPTIONS ("--nodes", "2"), "not enough hosts: 1 of 2 available", "try --nodes 1");
+  EXPECT_REFUSAL (OPTIONS ("--nodes", "2"), "not enough hosts: 1 of 2 available",
+                  "infinity run --nodes 1 ");
 }
 
 static void

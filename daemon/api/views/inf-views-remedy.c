@@ -3,10 +3,16 @@
 #include "grid/submit/job/inf-job-status.h"
 #include "grid/submit/plan/inf-job-planner.h"
 
+#include <sysexits.h>
+
 /* Chooses a job's one remedy. It starts from that of the cause, and adds what the job has reported
  * and what the grid offers now. */
 
 #define EARLY_FAILURE_US (5 * G_TIME_SPAN_MINUTE)
+/* The exit statuses of shells, Python and most tools for a wrong command. */
+#define USAGE_STATUS 2
+#define NOT_EXECUTABLE_STATUS 126
+#define NOT_FOUND_STATUS 127
 
 /* Takes @names, which may be %NULL for none. */
 static void
@@ -61,6 +67,19 @@ add_reports (InfRemedy *remedy, const InfJob *job, gboolean may_send)
     replace (remedy, INF_REMEDY_REQUEST_INTERNET, g_strdupv (job->misses.hosts));
 }
 
+/* Returns whether the program has exited as it would for wrong arguments. A retry reads the files
+ * again, and so gets a corrected job script, but it keeps the command. */
+static bool
+has_wrong_command (const InfJob *job, const InfCause *root)
+{
+  if (!inf_cause_is (root, INF_CAUSE_EXITED) || job->spec->is_script)
+    return false;
+  if (inf_job_is_array (job) && job->tasks.counts.n_done > 0)
+    return false;
+  return root->status == USAGE_STATUS || root->status == EX_USAGE
+         || root->status == NOT_EXECUTABLE_STATUS || root->status == NOT_FOUND_STATUS;
+}
+
 static void
 adapt_to_ended_job (InfRemedy *remedy, const InfJob *job, const InfCause *root)
 {
@@ -81,6 +100,8 @@ adapt_to_ended_job (InfRemedy *remedy, const InfJob *job, const InfCause *root)
     fit_time_limit (remedy, job);
   else if (has_reports)
     add_reports (remedy, job, may_send);
+  if (remedy->code == INF_REMEDY_FIX && has_wrong_command (job, root))
+    replace (remedy, INF_REMEDY_COMMAND, NULL);
 }
 
 /* Returns: (transfer full) (nullable): the model of the cards on the job's last host */

@@ -1,6 +1,7 @@
 #include "grid/submit/plan/inf-job-planner.h"
 
 #include "common/inf-credits.h"
+#include "grid/submit/plan/inf-job-fit.h"
 
 #include <string.h>
 
@@ -49,16 +50,6 @@ candidate_of (const InfJobPlanner *planner, const InfPeerInfo *info, gint64 now_
     .internet = info->internet,
     .can_share_folder = info->can_share_folder,
   };
-}
-
-/* Returns why this node cannot launch the job, or NULL if it can. A job that uses the hosts'
- * software needs hosts with this node's Open MPI series. */
-static const char *
-launch_blocked_reason (const InfJobPlanner *planner, const InfJobSpec *spec)
-{
-  if (inf_job_spec_uses_host_software (spec) && !planner->series)
-    return "Open MPI is not installed; install it, or send the job's software";
-  return NULL;
 }
 
 /* Returns when the job with @lease ends at the latest, or 0 if a suspension may delay that. */
@@ -216,7 +207,7 @@ inf_job_planner_make_request (const InfJobPlanner *planner, const InfJobSpec *sp
     .shares_folder = !spec->separate_folders,
     /* An array loses little if this node is switched off, so it uses its slots too. */
     .is_prepaid = !spec->is_attached && !inf_job_spec_is_array (spec),
-    .launch_blocked_reason = launch_blocked_reason (planner, spec),
+    .lacks_open_mpi = inf_job_spec_uses_host_software (spec) && !planner->series,
   };
 }
 
@@ -234,6 +225,29 @@ inf_job_planner_fits_if_online (const InfJobPlanner *planner, const InfPlanReque
     }
   g_autoptr (InfPlan) plan = inf_plan_new (request, nodes, planner->n_candidates);
   return inf_plan_is_possible (plan);
+}
+
+/**
+ * inf_job_planner_check_size:
+ * @request: that of @spec
+ * @plan: what the schedule has made of it
+ *
+ * Returns: (transfer full): @plan, or one that says that the job is too large for the grid
+ */
+InfPlan *
+inf_job_planner_check_size (const InfJobPlanner *planner, const InfJobSpec *spec,
+                            const InfPlanRequest *request, InfPlan *plan)
+{
+  const InfCause *shortage = plan->code == INF_ERROR_NO_HOSTS ? plan->cause : NULL;
+  g_autoptr (InfCause) cause
+      = inf_job_fit_explain (spec, request, planner->candidates, planner->n_candidates, shortage);
+
+  if (!cause)
+    return inf_plan_ref (plan);
+  InfPlan *too_large = inf_plan_new_too_large (cause);
+  too_large->uses_submitter = plan->uses_submitter;
+  too_large->overpriced = g_strdupv (plan->overpriced);
+  return too_large;
 }
 
 /**

@@ -34,6 +34,8 @@ InfPlanRequest inf_job_planner_make_request (const InfJobPlanner *planner, const
 gboolean inf_job_planner_fits_if_online (const InfJobPlanner *planner,
                                          const InfPlanRequest *request);
 
+InfPlan *inf_job_planner_check_size (const InfJobPlanner *planner, const InfJobSpec *spec,
+                                     const InfPlanRequest *request, InfPlan *plan);
 InfPlan *inf_job_planner_plan (const InfJobContext *context, const InfJobSpec *spec,
                                const InfJobFindings *findings, const char *const *dropped,
                                gboolean lists_all_unusable);

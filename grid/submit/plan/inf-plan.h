@@ -114,7 +114,7 @@ typedef struct
  *   @hosts says so, or if it could never fit on the other nodes
  * @avoids_submitter: whether the job is known to fit on other nodes, even if they are now unknown
  * @needs_submitter: whether the job no longer fits on other nodes, because it has lost some
- * @launch_blocked_reason: (nullable): why the submitter cannot launch jobs
+ * @lacks_open_mpi: whether the job needs the submitter's Open MPI, which is not installed
  * @membership: (nullable): tells offline @hosts from unknown ones
  * @lists_all_unusable: whether a shortage lists every unusable host, instead of the first few. That
  *   is too slow for scheduling, and a job's saved cause would change with any host
@@ -153,7 +153,7 @@ typedef struct
   gboolean is_prepaid;
   gboolean avoids_submitter;
   gboolean needs_submitter;
-  const char *launch_blocked_reason;
+  gboolean lacks_open_mpi;
   const InfMembership *membership;
   gboolean lists_all_unusable;
   InfCause *credits_forecast; /* nullable; follows the cause if credits are lacking */
@@ -220,6 +220,7 @@ InfPlan *inf_plan_new_estimate (const InfPlanRequest *request, const InfPlanCand
 guint64 inf_plan_find_max_rate (const InfPlanRequest *request, const InfPlanCandidate *candidates,
                                 guint n_candidates, guint64 missing_price_ucredits);
 InfPlan *inf_plan_new_busy (const InfCause *cause);
+InfPlan *inf_plan_new_too_large (const InfCause *cause);
 InfPlan *inf_plan_ref (InfPlan *plan);
 void inf_plan_unref (InfPlan *plan);
 gboolean inf_plan_is_possible (const InfPlan *plan);

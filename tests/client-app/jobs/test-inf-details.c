@@ -43,7 +43,7 @@ test_summary_replaces_missing_answer (void)
   check ("{'state': <'done'>, 'summary': <'ok'>}", "message", "ok");
   check ("{'state': <'done'>, 'summary': <'ok'>}", "status", "ok");
   check ("{'state': <'done'>, 'summary': <'ok'>, 'answer': <'6'>}", "message", "");
-  check ("{'state': <'done'>}", "status", "Finished");
+  check ("{'state': <'done'>}", "status", "Done");
 }
 
 static void
@@ -62,7 +62,7 @@ test_progress_is_bounded (void)
 {
   check ("{'state': <'running'>, 'progress': <7.0>}", "headline", "100 %");
   check ("{'state': <'running'>, 'progress': <@d nan>}", "headline", "Running");
-  check ("{'state': <'staging'>, 'progress': <0.5>}", "headline", "Uploading");
+  check ("{'state': <'staging'>, 'progress': <0.5>}", "headline", "Staging");
   check ("{'state': <'staging'>, 'transfer-progress': <0.25>}", "headline", "25 %");
 }
 
@@ -86,6 +86,8 @@ test_button_shows_remedy (void)
     { "'code': <'time-limit'>, 'retry': <true>", "Re_try with More Time" },
     { "'code': <'time-limit'>", "_Edit Job" },
     { "'code': <'nodes'>, 'value': <@t 2>", "Use 2 Nodes" },
+    { "'code': <'command'>", "_Edit Job" },
+    { "'code': <'fit'>, 'settings': <{'slots': <@u 2>}>", "Fit to the Grid" },
     { "'code': <'workflow'>", "Run as a Workflow" },
     { "'code': <'send-files'>, 'names': <['/a']>, 'retry': <true>", "Send This File and Re_try" },
     { "'code': <'send-folders'>, 'names': <['/a', '/b']>", "Send These Folders and _Run Again" },
@@ -99,7 +101,8 @@ test_button_shows_remedy (void)
       check (job, "action-label", cases[i][1]);
     }
   check ("{'state': <'done'>, 'removed': <true>}", "action", "");
-  check ("{'state': <'done'>, 'delivery': <'incomplete'>}", "subtitle", "Outputs Not Delivered");
+  check ("{'state': <'done'>, 'delivery': <'incomplete'>}", "subtitle",
+         "Done · Outputs Not Delivered");
 }
 
 #define FAILED "{'state': <'failed'>, 'failure': <'JobFailed'>, 'can-retry': <true>, "

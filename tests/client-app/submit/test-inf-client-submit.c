@@ -898,6 +898,31 @@ test_job_file_marks_only_chosen_paths (InfClientFixture *fixture, gconstpointer 
 }
 
 static void
+test_large_script_is_fitted (InfClientFixture *fixture, gconstpointer data)
+{
+  g_autofree char *script = make_script (fixture, "--ntasks=1 --cpus-per-task=32 --mem=128G");
+
+  open_ready (fixture);
+  inf_desktop_node_answer (
+      fixture->node, "Jobs1.Plan",
+      g_variant_new_parsed (
+          "({'possible': <false>, 'cause': <{'code': <'too-large'>, 'try': <'fit'>,"
+          " 'then': <{'code': <'excess-rank-cores'>, 'requested': <@u 32>, 'found': <@u 8>}>,"
+          " 'settings': <{'cpus-per-rank': <@u 8>, 'memory-bytes': <@t 16106127360>,"
+          " 'time-limit-us': <@t 7200000000>}>}>},)"));
+  inf_gui_test_click (fixture->root, "Run a program");
+  type (fixture, "Command", script);
+  INF_GUI_WAIT (has_planned (fixture, "'cpus-per-rank': <uint32 32>"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "32 cores per process requested, at most 8"));
+
+  inf_client_scenario_plan (fixture->node);
+  inf_gui_test_click (fixture->root, "Fit to the Grid");
+  INF_GUI_WAIT (has_planned (fixture, "'cpus-per-rank': <uint32 8>"));
+  g_assert_true (has_planned (fixture, "'memory-bytes': <uint64 16106127360>"));
+  g_assert_true (has_planned (fixture, "'time-limit-us': <uint64 7200000000>"));
+}
+
+static void
 test_default_uses_only_suitable_nodes (InfClientFixture *fixture, gconstpointer data)
 {
   inf_client_scenario_ready (fixture->node);
@@ -956,6 +981,7 @@ main (int argc, char **argv)
   ADD ("job-script-is-refused", test_job_script_is_refused);
   ADD ("gpus-are-offered-if-the-grid-has-some", test_gpus_are_offered_if_the_grid_has_some);
   ADD ("gpu-script-runs-without-gpus", test_gpu_script_runs_without_gpus);
+  ADD ("large-script-is-fitted", test_large_script_is_fitted);
   ADD ("custom-program", test_custom_program);
   ADD ("plan-describes-the-project", test_plan_describes_the_project);
   ADD ("script-in-repository-opens-without-question",

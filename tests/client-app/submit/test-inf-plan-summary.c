@@ -58,12 +58,13 @@ test_warnings (void)
 static void
 test_advice_becomes_a_button (void)
 {
-  static const char *const cases[][4] = {
-    { "'nodes'>, 'value': <@t 2", "Use 2 Nodes", "nodes", "2" },
-    { "'slots'>, 'value': <@t 1", "Use 1 Core", "slots", "1" },
-    { "'max-price'>, 'value': <@t 1500000", "Allow 1.5* per second", "max-price-ucredits", "1.5" },
-    { "'memory'>, 'value': <@t 536870912", "Request 512*", "memory-bytes", "512 MiB" },
-    { "'magic'>, 'value': <@t 3", "", "", "" },
+  static const char *const cases[][3] = {
+    { "'nodes'>, 'value': <@t 2", "Use 2 Nodes", "{'nodes': <2>}" },
+    { "'slots'>, 'value': <@t 1", "Use 1 Core", "{'slots': <1>}" },
+    { "'max-price'>, 'value': <@t 1500000", "Allow 1.5* per second",
+      "{'max-price-ucredits': <1500000>}" },
+    { "'memory'>, 'value': <@t 536870912", "Request 512*", "{'memory-bytes': <536870912>}" },
+    { "'magic'>, 'value': <@t 3", "", "{}" },
   };
 
   for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
@@ -77,9 +78,23 @@ test_advice_becomes_a_button (void)
       g_assert_cmpint (summary->text.queues, ==, !*cases[i][1]);
       assert_text (summary, detail, "Not enough hosts: 1 of 4 available.");
       assert_text (summary, button, cases[i][1]);
-      assert_text (summary, button_field, cases[i][2]);
-      assert_text (summary, button_value, cases[i][3]);
+      g_autofree char *printed = g_variant_print (summary->text.button_settings, FALSE);
+      g_autoptr (GString) settings = g_string_new (printed);
+      g_string_replace (settings, "uint32 ", "", 0);
+      g_string_replace (settings, "uint64 ", "", 0);
+      g_assert_cmpstr (settings->str, ==, cases[i][2]);
     }
+}
+
+static void
+test_sweep_that_may_be_charged_is_not_free (void)
+{
+  g_autoptr (InfPlanSummary) summary
+      = summarize ("{'possible': <true>, 'tasks': <@u 48>, 'worst-case': <@t 1000000>,"
+                   " 'hosts': <[('oak', @u 1, @t 0)]>}",
+                   FALSE);
+
+  assert_text (summary, detail, "At the nodes’ prices · 1 core for each running task");
 }
 
 static void
@@ -102,5 +117,7 @@ main (int argc, char **argv)
   g_test_add_func ("/plan-summary/warnings", test_warnings);
   g_test_add_func ("/plan-summary/advice-becomes-a-button", test_advice_becomes_a_button);
   g_test_add_func ("/plan-summary/waiting-job-can-be-submitted", test_waiting_job_can_be_submitted);
+  g_test_add_func ("/plan-summary/sweep-that-may-be-charged-is-not-free",
+                   test_sweep_that_may_be_charged_is_not_free);
   return g_test_run ();
 }

@@ -1,7 +1,7 @@
 subdir('job')
 
 foreach path : ['run/inf-job-log', 'inputs/inf-job-snapshot',
-    'run/inf-job-stdin', 'stage/inf-tree-upload', 'plan/inf-plan', 'plan/inf-schedule',
+    'run/inf-job-stdin', 'stage/inf-tree-upload', 'plan/inf-job-fit', 'plan/inf-plan', 'plan/inf-schedule',
     'array/inf-array', 'job/inf-sent-files', 'task/inf-task-csv']
   name = fs.name(path)
   test(name,

@@ -451,7 +451,7 @@ test_every_rejected_peer_has_its_reason (void)
     "not accepting jobs",
     "runs an older release of Infinity, update that node",
     "runs a newer release of Infinity, update this node",
-    "offline: has no network address yet",
+    "has no network address yet",
   };
   InfPlanRequest request = request_for (1);
 
