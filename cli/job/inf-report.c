@@ -512,6 +512,30 @@ print_hosts (GPtrArray *hosts)
     inf_terminal_print (more);
 }
 
+/* A notice may end with a command to paste, so each gets lines of its own. */
+static void
+print_notices (const InfJobView *job)
+{
+  g_autofree char *software = job->has_software
+                                  ? inf_notices_explain (job->software.notices, INF_TOPIC_SOFTWARE,
+                                                         INF_CAUSE_STYLE_TERMINAL)
+                                  : NULL;
+  g_autofree char *all
+      = g_strjoin ("\n", job->submission_text ?: "", software ?: "", job->outcome_text, NULL);
+  g_auto (GStrv) lines = g_strsplit (all, "\n", -1);
+  const char *separator = "\n";
+
+  for (char **line = lines; *line; line++)
+    {
+      if (!**line)
+        continue;
+      g_autofree char *safe = inf_text_make_safe (*line);
+      g_autofree char *text = g_strconcat (separator, safe, "\n", NULL);
+      inf_terminal_print (text);
+      separator = "";
+    }
+}
+
 /* Prints what the job ran and used. Its warnings, its other properties and the hosts of all its
  * attempts follow. @result may be %NULL. */
 void
@@ -536,14 +560,7 @@ inf_job_report_details (const InfJobView *job, const InfResultView *result)
   print_field ("GPUs:", format_gpus (job));
   print_field ("Outputs:", result ? format_outputs (job, result) : NULL);
   print_field ("Outside:", format_offered (job));
-  g_auto (GStrv) warnings = g_strsplit (job->outcome_text, "\n", -1);
-  /* Each warning may end with a command to paste, so it gets a line of its own. */
-  for (guint i = 0; warnings[i]; i++)
-    {
-      g_autofree char *safe = inf_text_make_safe (warnings[i]);
-      g_autofree char *line = g_strconcat (i == 0 ? "\n" : "", safe, "\n", NULL);
-      inf_terminal_print (line);
-    }
+  print_notices (job);
   for (guint i = 0; i < job->usage->len; i++)
     g_ptr_array_add (hosts, inf_record_ref (job->usage->pdata[i]));
   for (guint i = 0; i < job->host_costs->len; i++)

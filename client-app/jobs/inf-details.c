@@ -390,6 +390,9 @@ format_advice (InfJobItem *item, const char *error_line)
   append_line (text, inf_remedy_text_describe (&job->remedy));
   append_line (text,
                inf_notices_explain (job->notices, INF_TOPIC_SUBMISSION, INF_CAUSE_STYLE_SENTENCE));
+  if (job->has_software)
+    append_line (text, inf_notices_explain (job->software.notices, INF_TOPIC_SOFTWARE,
+                                            INF_CAUSE_STYLE_SENTENCE));
   append_line (text, format_unsent_variables (job));
   return g_string_free (text, FALSE);
 }

@@ -112,7 +112,7 @@ inf_job_item_format_reason (InfJobItem *self)
   gboolean is_starting = is_running && array->n_running + array->n_done + array->n_failed == 0;
 
   if (job->condition == INF_JOB_CONDITION_SUSPENDED)
-    return inf_cause_explain_suspension (job->cause, INF_CAUSE_STYLE_SENTENCE);
+    return inf_cause_explain_suspension (job->cause, INF_CAUSE_STYLE_SENTENCE) ?: g_strdup ("");
   if (has_cause && (job->cause || *job->reason))
     return inf_cause_explain (job->cause, INF_CAUSE_STYLE_SENTENCE) ?: g_strdup (job->reason);
   if (array->n_tasks > 0 && !(is_starting && *job->progress_text))

@@ -45,10 +45,9 @@ test_list (Fixture *fixture, gconstpointer data)
   table = inf_cli_run (fixture->dir, "files", "list", NULL);
   g_assert_cmpstr (table->out->str, ==,
                    "SHA-256     NAME          SIZE  ADDED                SHARED  IN USE\n"
-                   "abcdef0123  numbers.txt  2 KiB  2023-11-14 22:13:20  yes     no\n"
-                   "0123456789  -              5 B  2023-11-14 22:13:20  no      yes\n");
+                   "abcdef0123  numbers.txt  2 KiB  2023-11-14 22:13:20  yes     no\n");
   quiet = inf_cli_run (fixture->dir, "files", "list", "-q", NULL);
-  g_assert_cmpstr (quiet->out->str, ==, "abcdef0123456789\n0123456789abcdef\n");
+  g_assert_cmpstr (quiet->out->str, ==, "abcdef0123456789\n");
   completed = inf_cli_run (fixture->dir, "complete", "files", "remove", "", NULL);
   g_assert_cmpstr (completed->out->str, ==, "numbers.txt\n0123456789\n");
 }

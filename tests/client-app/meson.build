@@ -44,7 +44,11 @@ executable('tasks-probe', 'tasks-probe.c', dependencies: client_test_dep)
 
 # Tests that drive the real app through its accessibility tree.
 client_node = executable('client-node', 'client-node.c', dependencies: client_test_dep)
+states_node = executable('states-node', 'states-node.c', dependencies: client_test_dep)
 if xvfb_run.found() and dbus_run_session.found() and has_atspi
+  test('states', desktop_session, args: [python_gi.full_path(), files('test-states.py'), meson.project_build_root()],
+    suite: ['gui', 'long'], protocol: 'tap', env: session_env, timeout: 600, priority: 1,
+    depends: [app_schemas, infinity_exe, infinityd, infinity_client, infinity_host, states_node])
   test('client-accessible', desktop_session,
     args: [python_gi.full_path(), files('test-client-accessible.py'), infinity_client, client_node],
     suite: 'gui', protocol: 'tap', env: session_env, depends: app_schemas, timeout: 180, priority: 1)

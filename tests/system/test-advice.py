@@ -50,7 +50,7 @@ def large_options(grid):
 
 def large_submitted_job(grid):
     limit_hosts(grid)
-    printed = grid.type("infinity submit --name big --no-software -c 16 true 2>&1")
+    printed = grid.type("infinity submit --name big --no-software -c 16 /bin/true 2>&1")
     await_value(lambda: grid.query("job show big-1")["cause"].get("code"), "too-large")
     expect(grid.query("job show big-1")["remedy"]["settings"], {"slots": 2, "cpus-per-rank": 2})
     grid.type(find_command(printed))
@@ -85,7 +85,7 @@ def exec_in_array(grid):
 
 
 def explained_id(grid):
-    printed = grid.type("infinity submit --no-software true 2>messages")
+    printed = grid.type("infinity submit --no-software /bin/true 2>messages")
     expect(printed, grid.query("job show")["id"] + "\n")
     assert "id is on standard output" in grid.read("messages")
     grid.type("infinity job wait")

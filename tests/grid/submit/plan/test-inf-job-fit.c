@@ -141,8 +141,9 @@ test_time_limit (void)
   Grid grid = make_grid ();
 
   grid.hosts[0].info = &info;
+  grid.hosts[1].info = &info;
   check (&grid, "{'nodes': <@u 2>, 'slots': <@u 1>}",
-         "*: time limit of 1 h requested, at most 30 min possible",
+         "*: time limit of 1h00m requested, at most 30 min possible",
          "{'time-limit-us': <@t 1800000000>}");
 }
 
