@@ -24,11 +24,13 @@ system=/usr/lib/x86_64-linux-gnu
 forms=("$build"/tasks/*.task)
 tasks=("${forms[@]%.task}")
 
-# list_libraries FILE…: prints the libraries and the loader of those files that have any.
+# list_libraries FILE…: prints the libraries and the loader of those files that have any. A compiler
+# in /opt may override some of Debian's, but the archive has those whose sources it can name.
 list_libraries() {
   { ldd "$@" 2>/dev/null || true; } | awk '
     /not found/ {print "cannot find " $1 >"/dev/stderr"; exit 1}
-    /^\t.*\// {print $(NF - 1)}' | sed 's,^/lib,/usr/lib,' | sort -u
+    /^\t.*\// {print $(NF - 1)}' |
+    sed -E "s,^/lib,/usr/lib,; s,^/(opt|usr/local)/.*/,$system/," | sort -u
 }
 
 # add_programs DIR PROGRAM…: puts the programs into runtime/, and their starters into DIR.
