@@ -314,10 +314,9 @@ note_origin (InfExportWriter *self, InfExportItem *item)
     {
       inf_autofd int fd
           = inf_result_file_open (self->destination->fd, item->output.entry.path, NULL);
-      g_autoptr (GBytes) nothing = g_bytes_new (NULL, 0);
 
       if (fd >= 0)
-        append->origin = inf_result_file_hash_start (fd, append->local_bytes, nothing);
+        append->origin = inf_result_file_hash_start (fd, append->local_bytes, NULL);
     }
 }
 
