@@ -323,13 +323,10 @@ claim (InfClosure *self, InfFile *file, InfUse use)
   if ((!is_new && use == INF_USE_SUPPORT) || claim_for_package (self, file, use) || file->part)
     return;
   if (inf_trust_is_registered (self->trust, file))
-    {
-      inf_file_tree_include (self->tree, file, add_part (self, INF_SOFTWARE_PART_FILE, file));
-      return;
-    }
-  if (claim_for_prefix (self, file))
+    inf_file_tree_include (self->tree, file, add_part (self, INF_SOFTWARE_PART_FILE, file));
+  else if (claim_for_prefix (self, file))
     return;
-  if (!inf_job_places_is_input (self->places, file))
+  else if (!inf_job_places_is_input (self->places, file))
     {
       if (!file->target && (use == INF_USE_PROGRAM || use == INF_USE_COMMAND)
           && claim_for_opt (self, file))
@@ -421,6 +418,19 @@ admit_library (InfClosure *self, InfFile *library)
   return FALSE;
 }
 
+/* A host cannot choose a registered library, but what a retry adds may have to load one. */
+static void
+keep_registered (InfClosure *self, const GPtrArray *files)
+{
+  for (guint i = 0; i < files->len; i++)
+    {
+      InfFile *file = files->pdata[i];
+
+      if (file->chooser == INF_CHOOSER_RETRY && inf_trust_is_registered (self->trust, file))
+        file->chooser = INF_CHOOSER_USER;
+    }
+}
+
 static void
 add_libraries (InfClosure *self, InfFile *file, const char *path, InfUse use)
 {
@@ -447,6 +457,8 @@ add_libraries (InfClosure *self, InfFile *file, const char *path, InfUse use)
         continue;
       claim (self, library, INF_USE_SUPPORT);
       claim_steps (self, steps, library, INF_USE_SUPPORT);
+      g_ptr_array_add (steps, library);
+      keep_registered (self, steps);
       if (is_used)
         note_mpi_library (self, library, name);
     }
@@ -912,9 +924,6 @@ inf_closure_check (InfClosure *self, GError **error)
 
       if (verdict == INF_SEND_ALLOWED)
         files->pdata[n_kept++] = file;
-      /* A package that loads it then gets the system's own version. */
-      else if (is_for_retry && inf_trust_is_registered (self->trust, file))
-        file->part = NULL;
       else if (is_for_retry && file->part->kind != INF_SOFTWARE_PART_PACKAGE)
         return inf_error_set (error, INF_ERROR_DENIED, "a retry cannot add '%s'", file->part->name);
       else
