@@ -1,11 +1,16 @@
 #include "libinfinity/views/inf-cause-code.h"
 
+#include "common/inf-sanitize.h"
+
 #include <string.h>
 
 /* Encodes causes, and finds their remedies. */
 
 #define MAX_DEPTH 8
 #define MAX_TEXT_BYTES 3000
+/* These leave room for the causes in which other nodes wrap that of a host. */
+#define MAX_HOST_DEPTH 3
+#define MAX_HOST_NAME_BYTES 100
 
 /* Returns: whether a member has its zero value, an empty string or an empty list */
 static gboolean
@@ -67,10 +72,13 @@ read_field (InfCause *cause, InfCauseField field, GVariant *dictionary)
   return !value || inf_field_set (row, cause, value, NULL);
 }
 
-/* A host sets only the fields that its code lists. So it cannot add a remedy. */
+/* A host sets only the fields that its code lists. So it cannot add a remedy.
+ * @host_depth: how many levels of a host's cause to keep, or 0 if it is not from a host */
 static InfCause *
-decode (GVariant *value, bool is_from_host)
+decode (GVariant *value, guint host_depth)
 {
+  bool is_from_host = host_depth > 0;
+
   if (!value || g_variant_n_children (value) == 0)
     return NULL;
   g_autoptr (InfCause) cause = inf_record_new (&inf_cause_type);
@@ -90,13 +98,16 @@ decode (GVariant *value, bool is_from_host)
           g_autoptr (GVariant) inner
               = g_variant_lookup_value (value, "because", G_VARIANT_TYPE_VARDICT);
 
-          cause->because = decode (inner, true);
+          cause->because = host_depth > 1 ? decode (inner, host_depth - 1) : NULL;
           continue;
         }
       /* An unknown remedy does not affect the explanation. */
       if (is_allowed && !read_field (cause, i, value) && i != REMEDY)
         return NULL;
     }
+  if (is_from_host)
+    inf_set_string ((char **)&cause->other,
+                    inf_sanitize_line (cause->other, -1, MAX_HOST_NAME_BYTES));
   cause->severity = cause->severity ?: row->severity;
   cause->topic = cause->topic ?: row->topic;
   return get_depth (cause) <= MAX_DEPTH ? g_steal_pointer (&cause) : NULL;
@@ -112,7 +123,7 @@ decode (GVariant *value, bool is_from_host)
 InfCause *
 inf_cause_from_variant (GVariant *value)
 {
-  return decode (value, false);
+  return decode (value, 0);
 }
 
 /* Returns: (transfer full) (nullable): a sanitized copy of @cause, or %NULL if that is %NULL */
@@ -159,7 +170,12 @@ inf_cause_from_host_text (const char *text)
             : NULL;
   if (!value)
     return inf_cause_copy (&(InfCause){ INF_CAUSE_SYSTEM_MESSAGE, .detail = text });
-  return decode (value, true) ?: inf_cause_copy (&(InfCause){ INF_CAUSE_NO_CAUSE_GIVEN });
+  g_autoptr (InfCause) cause = decode (value, MAX_HOST_DEPTH);
+  /* Escapes can make the text grow, and it must still fit in the messages that pass it on. */
+  g_autofree char *passed_on = inf_cause_to_text (cause);
+  if (cause && strlen (passed_on) <= MAX_TEXT_BYTES)
+    return g_steal_pointer (&cause);
+  return inf_cause_copy (&(InfCause){ INF_CAUSE_NO_CAUSE_GIVEN });
 }
 
 /* Returns: the English text of a @code without fields */
@@ -277,12 +293,22 @@ add_texts (InfCause *cause)
   add_texts (cause->then);
 }
 
+/* Returns: (transfer full) (nullable): a copy of @cause (nullable) as #INF_SHOWN_CAUSE encodes it
+ */
+InfCause *
+inf_cause_copy_for_view (const InfCause *cause)
+{
+  InfCause *copy = inf_cause_copy (cause);
+
+  add_texts (copy);
+  return copy;
+}
+
 static GVariant *
 pack_shown_cause (const InfField *field, gconstpointer member)
 {
-  g_autoptr (InfCause) cause = inf_cause_copy (*(InfCause *const *)member);
+  g_autoptr (InfCause) cause = inf_cause_copy_for_view (*(InfCause *const *)member);
 
-  add_texts (cause);
   return inf_cause_to_variant (cause);
 }
 
@@ -299,7 +325,7 @@ unpack_cause (const InfField *field, gpointer member, GVariant *value, GError **
 static gboolean
 unpack_host_cause (const InfField *field, gpointer member, GVariant *value, GError **error)
 {
-  *(InfCause **)member = decode (value, true);
+  *(InfCause **)member = decode (value, MAX_HOST_DEPTH);
   if (*(InfCause **)member || g_variant_n_children (value) == 0)
     return TRUE;
   return inf_field_reject (error, "must be a cause that a host may report");

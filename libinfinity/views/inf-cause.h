@@ -153,6 +153,7 @@ InfCause *inf_cause_from_host_text (const char *text);
 const char *inf_cause_code_get_text (InfCauseCode code);
 char *inf_cause_format_time (gint64 unix_us);
 InfCause *inf_cause_copy (const InfCause *cause);
+InfCause *inf_cause_copy_for_view (const InfCause *cause);
 void inf_cause_set (InfCause **member, const InfCause *cause);
 gboolean inf_cause_equal (const InfCause *one, const InfCause *other);
 gboolean inf_cause_is (const InfCause *cause, InfCauseCode code);

@@ -119,17 +119,19 @@ test_styles (void)
                " enough hosts: 1 of 2 available.");
 }
 
-/* Also shows that a cause without any fields can be explained. */
+/* Also shows that a cause can be explained without most of its fields. */
 static void
 test_every_code_has_a_text (void)
 {
   for (InfCauseCode code = INF_CAUSE_NONE + 1; code < INF_N_CAUSES; code++)
     {
-      g_autoptr (InfCause) cause = inf_cause_copy (&(InfCause){ code, .text = "old" });
+      InfCause restarted = { INF_CAUSE_RESTARTED };
+      g_autoptr (InfCause) cause = inf_cause_copy (
+          &(InfCause){ code, .detail = "said", .text = "old", .first = &restarted });
       g_autofree char *text = inf_cause_explain (cause, INF_CAUSE_STYLE_MESSAGE);
 
       g_assert_cmpint (cause->code, ==, code);
-      g_assert_true (*text && !strpbrk (text, "{}"));
+      g_assert_true (*text && !g_regex_match_simple ("{[a-z]", text, 0, 0));
     }
 }
 
@@ -219,6 +221,37 @@ test_host_sends_only_listed_codes_and_fields (void)
 }
 
 static void
+test_cause_of_a_host_can_be_passed_on (void)
+{
+  g_autofree char *controls = g_strnfill (2800, '\1');
+  g_autoptr (GString) deep = g_string_new ("{'code': <'disk-full'>}");
+
+  for (guint i = 0; i < 7; i++)
+    {
+      g_string_prepend (deep, "{'code': <'other-host-stopped'>, 'other': <'elm'>, 'because': <");
+      g_string_append (deep, ">}");
+    }
+  g_autofree char *long_name
+      = g_strdup_printf ("{'code': <'other-host-lost'>, 'other': <'%s'>}", controls);
+  g_autofree char *long_path
+      = g_strdup_printf ("{'code': <'checkpoint-files-open'>, 'paths': <['%s']>}", controls);
+  const char *texts[] = { deep->str, long_name, long_path };
+
+  for (gsize i = 0; i < G_N_ELEMENTS (texts); i++)
+    {
+      g_autoptr (InfCause) cause = inf_cause_from_host_text (texts[i]);
+      InfCause stopped = { INF_CAUSE_OTHER_HOST_STOPPED, .other = "ash", .because = cause };
+      g_autoptr (InfCause) wrapped
+          = inf_cause_copy (&(InfCause){ INF_CAUSE_NO_OTHER_HOSTS, .first = &stopped });
+      g_autofree char *text = inf_cause_to_text (&stopped);
+
+      g_assert_nonnull (wrapped);
+      g_assert_cmpuint (strlen (text), <, 3500);
+      g_assert_null (strchr (cause->other, '\1'));
+    }
+}
+
+static void
 test_chain_has_one_remedy (void)
 {
   InfCause died = { INF_CAUSE_HOST_DIED, .host = "elm" };
@@ -268,6 +301,7 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/cause/hosts", test_hosts);
   g_test_add_func ("/cause/losses", test_losses);
+  g_test_add_func ("/cause/of-a-host-can-be-passed-on", test_cause_of_a_host_can_be_passed_on);
   g_test_add_func ("/cause/exits", test_exits);
   g_test_add_func ("/cause/styles", test_styles);
   g_test_add_func ("/cause/every-code-has-a-text", test_every_code_has_a_text);
