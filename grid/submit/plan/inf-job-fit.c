@@ -165,12 +165,14 @@ shrink (const Size *wanted, const GPtrArray *hosts)
   return size;
 }
 
-/* Lists the hosts of @request, whatever their size. */
-static void
+/* Lists the hosts of @request, whatever their size.
+ * Returns: whether one of them would take a small enough job, once it is online */
+static bool
 list_hosts (const InfPlanRequest *request, const InfPlanCandidate *candidates, guint n_candidates,
             GPtrArray *all, GPtrArray *usable)
 {
   InfPlanRequest least = *request;
+  bool has_match = false;
 
   least.slots_per_node = least.ranks = least.cpus_per_rank = least.gpus = 0;
   least.memory_bytes = least.memory_per_slot_bytes = 0;
@@ -186,7 +188,10 @@ list_hosts (const InfPlanRequest *request, const InfPlanCandidate *candidates, g
       idle.slots_free = idle.slots_total;
       if (inf_plan_can_use (&least, &idle))
         g_ptr_array_add (usable, (gpointer)&candidates[i]);
+      idle.is_alive = idle.is_hosting = TRUE;
+      has_match |= inf_plan_can_use (&least, &idle);
     }
+  return has_match;
 }
 
 /* Gossip may not have reported a member that is offline, and that could be of any size. */
@@ -379,7 +384,7 @@ set_remedy (InfCause *cause, GVariant *settings)
  * the size of a member is unknown.
  *
  * Returns: (transfer full) (nullable): what the job has too much of, with the settings that fit;
- *   %NULL if it fits once the hosts are online and idle
+ *   %NULL if it fits once the hosts are online and idle, or if @shortage would remain at any size
  */
 InfCause *
 inf_job_fit_explain (const InfJobSpec *spec, const InfPlanRequest *request,
@@ -394,8 +399,8 @@ inf_job_fit_explain (const InfJobSpec *spec, const InfPlanRequest *request,
   /* The shortage already compares each host of such a list with its own count. */
   if (inf_host_slots_count (request->hosts) > 0)
     return NULL;
-  list_hosts (request, candidates, n_candidates, all, usable);
-  if (all->len == 0 || fits (&wanted, all))
+  bool may_size_help = list_hosts (request, candidates, n_candidates, all, usable) || !shortage;
+  if (!may_size_help || all->len == 0 || fits (&wanted, all))
     return NULL;
 
   Size most = shrink (&wanted, all);

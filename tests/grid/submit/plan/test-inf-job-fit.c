@@ -135,6 +135,18 @@ test_absent_host_counts (void)
 }
 
 static void
+test_no_size_helps (void)
+{
+  g_autoptr (InfJobSpec) spec = parse_spec ("{'nodes': <@u 1>, 'slots': <@u 64>}");
+  const InfPlanRequest request = { .nodes = 1, .internet = "example.org" };
+  Grid grid = make_grid ();
+  g_autoptr (InfCause) cause
+      = inf_job_fit_explain (spec, &request, grid.hosts, G_N_ELEMENTS (grid.hosts), &shortage);
+
+  g_assert_null (cause);
+}
+
+static void
 test_time_limit (void)
 {
   const InfPeerInfo info = { .max_time_s = 1800 };
@@ -179,6 +191,7 @@ main (int argc, char **argv)
   g_test_add_func ("/job-fit/amounts-that-fit-are-kept", test_amounts_that_fit_are_kept);
   g_test_add_func ("/job-fit/too-few-hosts-keeps-its-code", test_too_few_hosts_keeps_its_code);
   g_test_add_func ("/job-fit/absent-host-counts", test_absent_host_counts);
+  g_test_add_func ("/job-fit/no-size-helps", test_no_size_helps);
   g_test_add_func ("/job-fit/time-limit", test_time_limit);
   g_test_add_func ("/job-fit/missing-gpus", test_missing_gpus);
   g_test_add_func ("/job-fit/script-must-be-edited", test_script_must_be_edited);
