@@ -254,6 +254,12 @@ describe_job (InfNode *node, InfJob *job, const InfRecordType *type, GPtrArray *
   g_autofree char *network = inf_network_use_describe (usage, spec->is_unencrypted);
   g_autofree char *command = format_command (spec);
   g_autofree char *gpu_model = inf_view_dup_gpu_model (job);
+  g_autoptr (InfCause) task_error = inf_cause_copy_for_view (job->tasks.counts.error);
+  g_autoptr (InfCause) step_error = inf_cause_copy_for_view (job->tasks.steps.error);
+  InfArrayView tasks = job->tasks.counts;
+  InfArrayView steps = job->tasks.steps;
+  tasks.error = task_error;
+  steps.error = step_error;
   const InfJobView view = {
     .id = job->id_text,
     .name = job->name,
@@ -295,11 +301,11 @@ describe_job (InfNode *node, InfJob *job, const InfRecordType *type, GPtrArray *
     .prepaid_us = get_prepaid_us (node, job),
     .software = software ? *software : (InfSoftwareView){ 0 },
     .has_software = software != NULL,
-    .array = job->tasks.counts,
+    .array = tasks,
     .is_array = inf_job_is_array (job),
     .workflow = status.program.workflow,
     .is_workflow = spec->is_workflow,
-    .steps = job->tasks.steps,
+    .steps = steps,
     .submitted_unix = job->submitted_unix_us,
     .started_unix = status.state_times[INF_JOB_RUNNING].began_unix_us,
     .finished_unix = job->ended_unix_us,

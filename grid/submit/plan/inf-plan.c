@@ -53,9 +53,9 @@ make_plan (const InfPlanRequest *request, const InfPlanCandidate *candidates, gu
   plan->hosts = g_ptr_array_new_with_free_func (host_free);
   if (request->lacks_open_mpi)
     {
-      inf_plan_set_impossible (
-          plan, INF_ERROR_UNSUPPORTED,
-          &(InfCause){ INF_CAUSE_CANNOT_LAUNCH, .then = &(InfCause){ INF_CAUSE_OPEN_MPI_NEEDED } });
+      inf_plan_set_impossible (plan, INF_ERROR_UNSUPPORTED,
+                               &(InfCause){ INF_CAUSE_CANNOT_LAUNCH,
+                                            .because = &(InfCause){ INF_CAUSE_OPEN_MPI_NEEDED } });
       return plan;
     }
   g_autoptr (GPtrArray) usable = inf_plan_list_usable (request, candidates, n_candidates);
