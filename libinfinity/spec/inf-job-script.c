@@ -30,6 +30,8 @@
 /* The names of the options for the numbers of ranks and CPUs. */
 #define SRUN_RANKS "-n|--ntasks"
 #define MPIRUN_RANKS "--?(n|np|c)"
+#define SRUN_NODES "-N|--nodes"
+#define SRUN_RANKS_PER_NODE "--ntasks-per-node"
 #define SRUN_CPUS "-c|--cpus-per-task"
 
 #define ASSIGNMENT "^\\w+="
@@ -178,7 +180,11 @@ count_step_slots (const Scan *scan, const InfShellWord *words, guint n_words)
   const char *lifts_limit = is_srun ? SRUN_OVERSUBSCRIBES : MPIRUN_NAMES_SLOTS;
   const char *rank_options = is_srun ? SRUN_RANKS : MPIRUN_RANKS;
   gboolean is_in_options = TRUE;
+  bool names_ranks = false; /* perhaps with a variable */
   guint64 n_ranks = 0;
+  guint64 n_nodes = 0;
+  guint64 n_per_node = 0;
+  guint64 n_given_cpus = 0;
   guint64 n_cpus = scan->cpus_per_rank;
 
   for (guint i = 1; i < n_words; i++)
@@ -195,13 +201,22 @@ count_step_slots (const Scan *scan, const InfShellWord *words, guint n_words)
                                                       words[i - 1].text, word);
       if (is_in_options)
         n_ranks += read_number (rank_options, words + i, n_words - i);
+      if (is_in_options && is_srun)
+        {
+          names_ranks |= matches ("^(-n|--ntasks(=|$))", word);
+          n_nodes = read_number (SRUN_NODES, words + i, n_words - i) ?: n_nodes;
+          n_per_node = read_number (SRUN_RANKS_PER_NODE, words + i, n_words - i) ?: n_per_node;
+        }
 
       /* Even after the options, a -c may be srun's. One CPU is the safe guess then. */
       if (!is_srun || !matches ("^(" SRUN_CPUS ")", word))
         continue;
-      guint64 n_given = is_in_options ? read_number (SRUN_CPUS, words + i, n_words - i) : 0;
-      n_cpus = MAX (n_given, 1);
+      n_given_cpus = is_in_options ? read_number (SRUN_CPUS, words + i, n_words - i) : 0;
+      n_cpus = MAX (n_given_cpus, 1);
     }
+  /* The script may test the job's size first. */
+  if (n_ranks == 0 && !words[0].is_conditional && (n_per_node > 0 || n_given_cpus > 0))
+    n_ranks = names_ranks ? 1 : MAX (n_nodes, 1) * MAX (n_per_node, 1);
   return MIN (n_ranks, INF_JOB_SPEC_MAX_RANKS) * n_cpus;
 }
 

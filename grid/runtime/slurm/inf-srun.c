@@ -180,8 +180,9 @@ reserve_slots (const InfSlurmOptions *options, unsigned *counts, unsigned *ret_c
   errno = 0;
   if (!inf_rank_placement_spread (&hosts, options, NULL, counts))
     {
-      inf_step_fail ("cannot place %u tasks of %u CPUs as requested; the job has %s CPUs on %s",
-                     options->n_ranks, options->cpus_per_rank, getenv ("SLURM_JOB_CPUS_PER_NODE"),
+      inf_step_fail ("cannot place %u task%s of %u CPU%s as requested; the job has %s CPUs on %s",
+                     options->n_ranks, options->n_ranks == 1 ? "" : "s", options->cpus_per_rank,
+                     options->cpus_per_rank == 1 ? "" : "s", getenv ("SLURM_JOB_CPUS_PER_NODE"),
                      getenv ("SLURM_JOB_NODELIST"));
       return false;
     }
