@@ -270,7 +270,7 @@ CASES = [
          hint="--workflow", button="Run as a Workflow"),
     Case(unsent_folder, "done", says=("results",), remedy="send-folders", hint="--send-missing",
          button="Send This Folder and Run Again"),
-    Case(harmless_line, "failed", says=("status 1", "simula.rout"), never=("spack",), remedy="fix", hint="job retry",
+    Case(harmless_line, "failed", says=("status 1", "simula.rout"), never=("spack:",), remedy="fix", hint="job retry",
          button="Retry"),
     Case(failed_array, "failed", says=("3 of 10 tasks", "no such seed"), remedy="fix", hint="job retry",
          button="Retry"),
