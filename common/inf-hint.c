@@ -34,6 +34,16 @@ inf_hint_vformat (const char *format, va_list args)
   return g_strconcat (head, rest, NULL);
 }
 
+/* Returns: (transfer full): @word for a command that the user pastes into a shell */
+char *
+inf_hint_quote (const char *word)
+{
+  static const char plain[] = G_CSET_a_2_z G_CSET_A_2_Z G_CSET_DIGITS "%+,-./:=@_";
+  bool is_plain = *word && strspn (word, plain) == strlen (word);
+
+  return is_plain ? g_strdup (word) : g_shell_quote (word);
+}
+
 /**
  * inf_hint_remove:
  * @message: (nullable): an error, a warning or a notice of Infinity, but not a program's output

@@ -12,5 +12,6 @@
 #define INF_HINT "\n" INF_HINT_PREFIX
 
 char *inf_hint_vformat (const char *format, va_list args) G_GNUC_PRINTF (1, 0);
+char *inf_hint_quote (const char *word);
 char *inf_hint_remove (const char *message);
 void inf_hint_remove_from_error (GError *error);

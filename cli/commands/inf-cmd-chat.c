@@ -3,6 +3,7 @@
 #include "cli/inf-daemon-connection.h"
 #include "cli/inf-list.h"
 #include "cli/inf-terminal.h"
+#include "common/inf-hint.h"
 #include "libinfinity/client/inf-client.h"
 #include "libinfinity/views/inf-chat-view.h"
 
@@ -65,7 +66,7 @@ run_serve (char **arguments, GError **error)
     return INF_EXIT_FAILURE;
   gboolean is_command
       = g_str_equal (room, "serve") || g_str_equal (room, "close") || g_str_equal (room, "name");
-  g_autofree char *word = strpbrk (room, " '\"") ? g_shell_quote (room) : g_strdup (room);
+  g_autofree char *word = inf_hint_quote (room);
   inf_terminal_message ("Opened room '%s'. Join it from any node with 'infinity chat %s%s'.", room,
                         is_command ? "-- " : "", word);
   return INF_EXIT_SUCCESS;

@@ -180,10 +180,11 @@ warn_of_undelivered (InfDBusJobs1 *jobs, GError **error)
   for (guint i = 0; i < newest->len; i++)
     {
       const InfJobView *job = newest->pdata[i];
+      g_autofree char *quoted = inf_hint_quote (job->name);
 
       if (job->awaits_answer)
         inf_terminal_message ("%s waits for your answer. Run 'infinity results %s --deliver'.",
-                              job->name, job->name);
+                              job->name, quoted);
     }
   return TRUE;
 }
@@ -654,8 +655,10 @@ approve_retry (InfDBusJobs1 *jobs, const char *job, GError **error)
 static void
 advise_to_wait (const InfJobView *job)
 {
+  g_autofree char *quoted = inf_hint_quote (job->name);
+
   if (inf_terminal_is_stderr ())
-    inf_terminal_message ("For its outcome, run 'infinity job wait %s'.", job->name);
+    inf_terminal_message ("For its outcome, run 'infinity job wait %s'.", quoted);
 }
 
 static gboolean
@@ -708,12 +711,13 @@ confirm_repetition (const InfJobView *job, GError **error)
   const char *question = job->is_array ? "Run all tasks again?" : "Run the job again?";
   if (inf_paged_question_ask (heading, (char *[]){ effect, NULL }, question) == INF_ANSWER_YES)
     return TRUE;
+  g_autofree char *quoted = inf_hint_quote (job->name);
   if (could_retry_tasks)
     return inf_error_set (
         error, INF_ERROR_CANCELLED,
         "job %s was not submitted again" INF_HINT
         "to run only its failed tasks with the paths, run 'infinity job retry %s'",
-        job->name, job->name);
+        job->name, quoted);
   return inf_error_set (error, INF_ERROR_CANCELLED,
                         "job %s was not submitted again" INF_HINT "later jobs will get the paths",
                         job->name);
@@ -755,10 +759,12 @@ run_retry (char **arguments, GError **error)
   g_autoptr (InfJobView) array = find_array (jobs, name, &indices);
   if (array && array->is_array)
     {
+      g_autofree char *quoted = inf_hint_quote (array->name);
+
       inf_error_set (error, INF_ERROR_INVALID,
                      "cannot retry single tasks; run 'infinity job retry %s' for all failed and "
                      "cancelled tasks, or submit again with --array '%s'",
-                     array->name, indices);
+                     quoted, indices);
       return INF_EXIT_FAILURE;
     }
   int status;

@@ -175,10 +175,11 @@ deliver (const char *name, const char *code, GError **error)
   g_autoptr (GError) local = NULL;
   if (inf_delivery_question_accept (name, code, &local))
     return INF_EXIT_SUCCESS;
+  g_autofree char *quoted = inf_hint_quote (name);
   if (g_error_matches (local, INF_ERROR, INF_ERROR_INVALID))
     inf_error_set (error, INF_ERROR_INVALID,
                    "%s" INF_HINT "to list them again, run: infinity results %s --deliver",
-                   local->message, name);
+                   local->message, quoted);
   else
     g_propagate_error (error, g_steal_pointer (&local));
   return INF_EXIT_FAILURE;

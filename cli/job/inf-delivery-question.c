@@ -82,12 +82,13 @@ print_offer (const InfJobView *job, const InfOutputOfferView *offer)
 {
   g_autofree char *heading = format_heading (job, offer->files->len);
   g_auto (GStrv) lines = describe_files (offer);
+  g_autofree char *quoted = inf_hint_quote (job->name);
 
   inf_terminal_message ("%s. Not delivered yet:", heading);
   for (char **line = lines; *line; line++)
     inf_terminal_message ("%s", *line);
   inf_terminal_message (INF_HINT_PREFIX "to deliver %s, run: " COMMAND_FORMAT " %s",
-                        lines[1] ? "them" : "it", job->name, offer->code);
+                        lines[1] ? "them" : "it", quoted, offer->code);
 }
 
 /* Returns: whether a user is there to answer. A command in the background would be stopped */
@@ -129,9 +130,10 @@ inf_delivery_question_accept (const char *name, const char *code, GError **error
                           backups);
   if (report->n_failed == 0)
     return TRUE;
+  g_autofree char *quoted = inf_hint_quote (name);
   return inf_error_set (error, INF_ERROR_FAILED,
                         "cannot deliver %u file%s: %s" INF_HINT "to retry, run: " COMMAND_FORMAT,
-                        report->n_failed, report->n_failed == 1 ? "" : "s", report->error, name);
+                        report->n_failed, report->n_failed == 1 ? "" : "s", report->error, quoted);
 }
 
 static gboolean
@@ -201,9 +203,10 @@ inf_delivery_question_print (const InfJobView *job)
       return;
     }
   g_autofree char *heading = format_heading (job, n_files);
+  g_autofree char *quoted = inf_hint_quote (job->name);
   inf_terminal_message (
       "%s, which %s not delivered." INF_HINT "to see and deliver %s, run: " COMMAND_FORMAT, heading,
-      n_files == 1 ? "was" : "were", n_files == 1 ? "it" : "them", job->name);
+      n_files == 1 ? "was" : "were", n_files == 1 ? "it" : "them", quoted);
 }
 
 /**

@@ -114,9 +114,7 @@ is_replaced (const char *word, GVariant *settings)
 static void
 append_word (GString *command, const char *word)
 {
-  static const char plain[] = G_CSET_a_2_z G_CSET_A_2_Z G_CSET_DIGITS "%+,-./:=@_";
-  bool is_plain = *word && strspn (word, plain) == strlen (word);
-  g_autofree char *quoted = is_plain ? g_strdup (word) : g_shell_quote (word);
+  g_autofree char *quoted = inf_hint_quote (word);
 
   g_string_append_printf (command, " %s", quoted);
 }
@@ -207,7 +205,16 @@ describe_credits (void)
   return g_string_free (text, FALSE);
 }
 
-/* @name: the job's, or "" for a plan */
+static char *
+describe_fix (const InfRemedy *remedy, const char *repeat)
+{
+  if (!remedy->names[0])
+    return g_strconcat ("fix the cause, and then ", repeat, NULL);
+  g_autofree char *earlier = inf_hint_quote (remedy->names[0]);
+  return g_strdup_printf ("first run 'infinity job retry %s', and then %s", earlier, repeat);
+}
+
+/* @name: the job's, quoted for a shell, or "" for a plan */
 static char *
 describe (const InfRemedy *remedy, const char *name)
 {
@@ -276,7 +283,7 @@ describe (const InfRemedy *remedy, const char *name)
     case INF_REMEDY_CREDITS:
       return describe_credits ();
     case INF_REMEDY_FIX:
-      return g_strconcat ("fix the cause, and then ", repeat, NULL);
+      return describe_fix (remedy, repeat);
     case INF_REMEDY_ACCEPT_PRICES:
       return g_strconcat ("to accept the current prices, ", repeat, NULL);
     case INF_REMEDY_LEAVE_HOST:
@@ -307,7 +314,9 @@ format_hint (const InfRemedy *remedy, const char *name)
 char *
 inf_remedy_hint_for_job (const InfJobView *job)
 {
-  return format_hint (&job->remedy, job->name);
+  g_autofree char *name = inf_hint_quote (job->name);
+
+  return format_hint (&job->remedy, name);
 }
 
 /* Likewise for the @cause (nullable) of this command's plan.

@@ -472,8 +472,9 @@ format_offered (const InfJobView *job)
 {
   if (job->n_offered == 0)
     return NULL;
+  g_autofree char *quoted = inf_hint_quote (job->name);
   return g_strdup_printf ("%u file%s not delivered; run 'infinity results %s --deliver'",
-                          job->n_offered, job->n_offered == 1 ? "" : "s", job->name);
+                          job->n_offered, job->n_offered == 1 ? "" : "s", quoted);
 }
 
 /* Prints and frees @value, which may be NULL or empty. */

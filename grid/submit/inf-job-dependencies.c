@@ -140,9 +140,10 @@ requires_success (const InfJobSpec *spec, const char *id)
 static char *
 format_export (const InfJob *job, const char *folder)
 {
+  g_autofree char *name = inf_hint_quote (job->name);
   g_autofree char *quoted = g_shell_quote (folder);
 
-  return g_strdup_printf ("infinity results %s --to %s", job->name, quoted);
+  return g_strdup_printf ("infinity results %s --to %s", name, quoted);
 }
 
 /* Returns: (transfer full): the command that delivers the @pending outputs of @earlier */
@@ -428,12 +429,13 @@ check_outside_outputs (const InfJob *earlier, const InfResultManifest *result,
       const char *path = output->path + strlen (INF_JOB_FOLDER_OUTSIDE);
       if (!is_stale (spec, findings, output, path))
         continue;
+      g_autofree char *quoted = inf_hint_quote (earlier->name);
       if (earlier->delivery.n_offered > 0)
         return inf_error_set (error, INF_ERROR_INVALID,
                               "job %s wrote '%s', which stayed in its result; deliver it with "
                               "\"infinity results %s --deliver\", or give that job the folder as "
                               "an input",
-                              earlier->name, path, earlier->name);
+                              earlier->name, path, quoted);
       return inf_error_set (error, INF_ERROR_INVALID,
                             "job %s wrote '%s', which stayed in its result; copy it from there, "
                             "or give that job the folder as an input",

@@ -587,10 +587,12 @@ inf_job_queue_find_active (InfJobQueue *jobs, const InfJob *job, GError **error)
 
   if (!active || inf_job_is_finished (job))
     {
+      g_autofree char *quoted = inf_hint_quote (job->name);
+
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
                    "job %s has finished" INF_HINT
                    "run 'infinity results %s' to list its output files",
-                   job->name, job->name);
+                   job->name, quoted);
       return NULL;
     }
   if (inf_job_is_array (job))

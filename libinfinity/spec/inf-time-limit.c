@@ -1,5 +1,6 @@
 #include "libinfinity/spec/inf-time-limit.h"
 
+#include "common/inf-hint.h"
 #include "common/inf-quantity.h"
 
 /* The warning that a job is about to reach its time limit. */
@@ -28,8 +29,9 @@ inf_time_limit_format_warning (const char *job_name, guint64 limit_us, gint64 el
   g_autofree char *left
       = inf_quantity_format_limit ((guint64)((left_us + unit_us / 2) / unit_us * unit_us));
   g_autofree char *limit = inf_quantity_format_limit (limit_us);
+  g_autofree char *quoted = inf_hint_quote (job_name);
 
   return g_strdup_printf ("warning: job %s reaches its time limit of %s in %s; to add an hour, run "
                           "'infinity job extend %s 1h'",
-                          job_name, limit, left, job_name);
+                          job_name, limit, left, quoted);
 }

@@ -184,16 +184,6 @@ format_field (const InfCause *cause, InfCauseField index, InfCauseStyle style)
   return *string ? inf_sanitize_line (string, -1, G_MAXSIZE) : g_strdup (_ ("unknown"));
 }
 
-/* Returns: (transfer full): @word for a command that the user pastes into a shell */
-static char *
-quote (const char *word)
-{
-  static const char plain[] = G_CSET_a_2_z G_CSET_A_2_Z G_CSET_DIGITS "+-./_";
-  bool is_plain = *word && strspn (word, plain) == strlen (word);
-
-  return is_plain ? g_strdup (word) : g_shell_quote (word);
-}
-
 /* A shell expands "~/" only outside quotes. Without a @directory, the user chooses one. */
 static char *
 quote_directory (const char *directory)
@@ -203,10 +193,10 @@ quote_directory (const char *directory)
   if (!*directory)
     return g_strdup ("DIR");
   if (g_str_equal (shown, directory))
-    return quote (directory);
+    return inf_hint_quote (directory);
   if (strlen (shown) <= strlen ("~/"))
     return g_steal_pointer (&shown);
-  g_autofree char *rest = quote (shown + strlen ("~/"));
+  g_autofree char *rest = inf_hint_quote (shown + strlen ("~/"));
   return g_strconcat ("~/", rest, NULL);
 }
 
@@ -234,7 +224,7 @@ quote_paths (const InfCause *cause)
   else
     for (char **path = cause->paths; *path; path++)
       {
-        g_autofree char *word = quote (*path);
+        g_autofree char *word = inf_hint_quote (*path);
 
         g_strv_builder_add (builder, word);
       }
@@ -253,7 +243,7 @@ quote_field (const InfCause *cause, InfCauseField index, InfCauseStyle style)
   if (index == OTHER && !*cause->other)
     return g_strdup ("");
   g_autofree char *text = format_field (cause, index, style);
-  return quote (text);
+  return inf_hint_quote (text);
 }
 
 static const char *

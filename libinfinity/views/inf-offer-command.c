@@ -1,12 +1,13 @@
 #include "libinfinity/views/inf-offer-command.h"
 
+#include "common/inf-hint.h"
+
 /* Shell commands that change the user's saved answers. A host may have chosen the paths in them. */
 
 static void
 append_word (GString *command, const char *option, const char *word)
 {
-  gboolean is_plain = g_regex_match_simple ("\\A[-+./A-Za-z0-9_]+\\z", word, G_REGEX_RAW, 0);
-  g_autofree char *quoted = is_plain ? g_strdup (word) : g_shell_quote (word);
+  g_autofree char *quoted = inf_hint_quote (word);
 
   if (option)
     g_string_append_printf (command, " %s", option);

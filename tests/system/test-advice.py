@@ -76,6 +76,16 @@ def wrong_command(grid):
     assert "hint: fix the cause" in grid.type("infinity run --no-software job.sh 2>&1", status=2)
 
 
+def dependency_with_an_odd_name(grid):
+    grid.script("first", "#SBATCH -o /dev/null\ntest -e ready")
+    grid.type('''infinity run --no-software --name "it's; (1)" first''', status=1)
+    job = grid.query("job show")["id"]
+    printed = grid.type(f"infinity run --no-software --name 'my job' --after {job} /bin/true 2>&1", status=125)
+    first, second = re.search("hint: first run '(.*)', and then run '(.*)'$", printed, re.M).groups()
+    grid.write("ready", "")
+    grid.type(f"{first}; {second}; infinity job wait 'my job-1'")
+
+
 def exec_in_array(grid):
     grid.script("task", HOLD)
     job = grid.type("infinity submit -q --no-software --array 1 ./task").strip()
@@ -111,4 +121,4 @@ def second_user(grid):
 
 if __name__ == "__main__":
     run_cases({"size": [large_scripts, large_options, large_submitted_job, paused_host_counts],
-               "words": [wrong_command, exec_in_array, explained_id, files_of_jobs, second_user]}, n_hosts=3)
+               "words": [wrong_command, dependency_with_an_odd_name, exec_in_array, explained_id, files_of_jobs, second_user]}, n_hosts=3)

@@ -80,6 +80,14 @@ has_wrong_command (const InfJob *job, const InfCause *root)
          || root->status == NOT_EXECUTABLE_STATUS || root->status == NOT_FOUND_STATUS;
 }
 
+static bool
+needs_earlier_retry (const InfCause *root)
+{
+  return inf_cause_is (root, INF_CAUSE_DEPENDENCY_FAILED)
+         && (inf_cause_is (root->because, INF_CAUSE_EARLIER_FAILED)
+             || inf_cause_is (root->because, INF_CAUSE_EARLIER_CANCELLED));
+}
+
 static void
 adapt_to_ended_job (InfRemedy *remedy, const InfJob *job, const InfCause *root)
 {
@@ -98,6 +106,8 @@ adapt_to_ended_job (InfRemedy *remedy, const InfJob *job, const InfCause *root)
     replace (remedy, INF_REMEDY_SMALLER_JOB, NULL);
   else if (inf_cause_is (root, INF_CAUSE_TIME_LIMIT))
     fit_time_limit (remedy, job);
+  else if (needs_earlier_retry (root))
+    replace (remedy, INF_REMEDY_FIX, g_strdupv ((char *[]){ (char *)root->other, NULL }));
   else if (has_reports)
     add_reports (remedy, job, may_send);
   if (remedy->code == INF_REMEDY_FIX && has_wrong_command (job, root))

@@ -212,8 +212,7 @@ check_not_stopped (InfHostAdmission *self, const InfPeerId *submitter,
   g_autofree char *array = request->array_id ? name_array (submitter, request->array_id) : NULL;
 
   if (array && g_hash_table_contains (self->stopped_arrays, array))
-    return inf_error_set (error, INF_ERROR_REFUSED,
-                          "lease refused: this array was stopped on this host");
+    return inf_error_set (error, INF_ERROR_REFUSED, "lease refused: its owner stopped this array");
   for (guint i = self->stopped_jobs->len; i-- > 0;)
     {
       const StoppedJob *job = &g_array_index (self->stopped_jobs, StoppedJob, i);
@@ -223,7 +222,7 @@ check_not_stopped (InfHostAdmission *self, const InfPeerId *submitter,
       else if (memcmp (job->id, request->job_id, sizeof job->id) == 0)
         return inf_error_set (
             error, INF_ERROR_REFUSED,
-            "lease refused: this job was stopped on this host less than ten minutes ago");
+            "lease refused: its owner stopped this job less than ten minutes ago");
     }
   return TRUE;
 }

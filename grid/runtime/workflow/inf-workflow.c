@@ -356,12 +356,13 @@ warn_if_too_long (const InfSubmission *submission)
   if (has_warned || limit_s <= left_s)
     return;
   has_warned = true;
+  bool needs_quotes = !job_name || strpbrk (job_name, " !\"#$&'()*;<>?[\\]^`{|}~");
   fprintf (stderr,
            "infinity: warning: step %u (%s) requests %llu:%02llu:%02llu, but the workflow has only "
            "%llu:%02llu:%02llu left; to add time, run 'infinity job extend %s %llum'\n",
            submission->id, submission->options.name, limit_s / 3600, limit_s / 60 % 60,
-           limit_s % 60, left_s / 3600, left_s / 60 % 60, left_s % 60, job_name ? job_name : "JOB",
-           (limit_s - left_s) / 60 + 1);
+           limit_s % 60, left_s / 3600, left_s / 60 % 60, left_s % 60,
+           needs_quotes ? "JOB" : job_name, (limit_s - left_s) / 60 + 1);
 }
 
 /* Writes the id of the new submission or an error to @reply.
