@@ -10,6 +10,7 @@
 #include "cli/job/inf-report.h"
 #include "cli/job/inf-status-line.h"
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 #include "libinfinity/spec/inf-time-limit.h"
 #include "libinfinity/views/inf-report-filter.h"
 
@@ -249,7 +250,8 @@ on_node_state (InfDBusNode1 *node, GParamSpec *property, InfJobWatch *watch)
 static void
 report_banners (InfJobWatch *watch)
 {
-  g_autofree char *name = inf_text_make_safe (watch->job->name);
+  g_autofree char *safe = inf_text_make_safe (watch->job->name);
+  g_autofree char *name = inf_hint_quote (safe);
 
   prepare_message (watch);
   inf_terminal_message ("Open MPI reported a failed rank; see 'infinity job log %s'.", name);

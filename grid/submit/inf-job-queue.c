@@ -584,11 +584,10 @@ InfActiveJob *
 inf_job_queue_find_active (InfJobQueue *jobs, const InfJob *job, GError **error)
 {
   InfActiveJob *active = g_hash_table_lookup (jobs->active_jobs, job->id_text);
+  g_autofree char *quoted = inf_hint_quote (job->name);
 
   if (!active || inf_job_is_finished (job))
     {
-      g_autofree char *quoted = inf_hint_quote (job->name);
-
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
                    "job %s has finished" INF_HINT
                    "run 'infinity results %s' to list its output files",
@@ -600,7 +599,7 @@ inf_job_queue_find_active (InfJobQueue *jobs, const InfJob *job, GError **error)
       inf_error_set (error, INF_ERROR_INVALID,
                      "this works only for a single job, but %s is an array, whose tasks run "
                      "separately" INF_HINT "see 'infinity job tasks %s'",
-                     job->name, job->name);
+                     job->name, quoted);
       return NULL;
     }
   return active;

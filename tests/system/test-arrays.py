@@ -400,7 +400,7 @@ def cancel_array(grid):
     write_task(grid, "all", f"[ $1 -le 4 ] || {HOLD}")
     grid.type("infinity submit --array 1-12 ./all {}")
     grid.await_held(4)
-    assert "cannot extend" in grid.type("! infinity job extend all-1 1m 2>&1")
+    assert "is an array" in grid.type("! infinity job extend all-1 1m 2>&1")
     assert "dependencies" in grid.type("infinity submit --name next --after all-1 true 2>&1; infinity job cancel next-1")
     printed = grid.type("infinity job cancel all-1 2>&1")
     assert "4 of 12 done, 8 cancelled" in printed and "job retry all-1" in printed, printed

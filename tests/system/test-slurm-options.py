@@ -119,10 +119,10 @@ def signal_after_extension(grid):
 def gpus(grid):
     grid.script("job.sh", "#SBATCH --gres=gpu:1 -o log\nsrun --gpus=1 echo ran")
     before = grid.type("infinity jobs --all -q")
-    expect_refusal(grid, f"{RUN} job.sh", "'--gpus 0'")
-    expect_refusal(grid, f"{RUN} --gpus 1 job.sh", "'--gpus 0'")
+    expect_refusal(grid, f"{RUN} job.sh", "--gpus 0")
+    expect_refusal(grid, f"{RUN} --gpus 1 job.sh", "--gpus 0")
     expect(grid.type("infinity jobs --all -q"), before)
-    expect_refusal(grid, f"{RUN} {SBATCH} job.sh", "'--gpus 0'", status=1)
+    expect_refusal(grid, f"{RUN} {SBATCH} job.sh", "--gpus 0", status=1)
     for arguments in "--gpus 0 job.sh", f"--gpus 0 {SBATCH} job.sh", f"{SBATCH} --gpus 0 job.sh":
         expect(grid.type(f"{RUN} {arguments} >/dev/null; cat log; rm log"), "ran\n")
 
