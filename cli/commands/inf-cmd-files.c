@@ -186,20 +186,19 @@ report_folders (InfDBusFiles1 *files, GError **error)
 
 /* Returns: (transfer full): @files without those that only jobs use */
 static GVariant *
-keep_named (GVariant *files)
+keep_shared (GVariant *files)
 {
-  GVariantBuilder named = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
+  GVariantBuilder shared = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
 
   for (gsize i = 0; i < g_variant_n_children (files); i++)
     {
       g_autoptr (GVariant) file = g_variant_get_child_value (files, i);
-      const char *name = "";
+      gboolean is_shared;
 
-      g_variant_lookup (file, "name", "&s", &name);
-      if (*name)
-        g_variant_builder_add_value (&named, file);
+      if (g_variant_lookup (file, "shared", "b", &is_shared) && is_shared)
+        g_variant_builder_add_value (&shared, file);
     }
-  return g_variant_ref_sink (g_variant_builder_end (&named));
+  return g_variant_ref_sink (g_variant_builder_end (&shared));
 }
 
 static int
@@ -212,7 +211,7 @@ print_own_files (GError **error)
     return INF_EXIT_FAILURE;
   if (!inf_list_options.is_json && !inf_list_options.is_quiet && !report_folders (files, error))
     return INF_EXIT_FAILURE;
-  g_autoptr (GVariant) shown = inf_list_options.is_json ? g_variant_ref (list) : keep_named (list);
+  g_autoptr (GVariant) shown = inf_list_options.is_json ? g_variant_ref (list) : keep_shared (list);
   return inf_list_print (file_columns, "sha256", shown,
                          "No files. Run 'infinity files add FILE' to share one.", error);
 }

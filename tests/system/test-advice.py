@@ -104,10 +104,11 @@ def explained_id(grid):
 def files_of_jobs(grid):
     grid.write("data", "for the job")
     grid.write("notes", "for everybody")
+    grid.type("echo x >'a\x1b'; infinity files add a?; rm a?")
     grid.type("infinity files add notes; infinity run --no-software /bin/cat data")
     files = grid.query("files list")
-    assert "" in [file["name"] for file in files], files
-    expect(grid.type("infinity files list -q").split(), [file["sha256"] for file in files if file["name"]])
+    assert not all(file["shared"] for file in files), files
+    expect(grid.type("infinity files list -q").split(), [file["sha256"] for file in files if file["shared"]])
 
 
 def second_user(grid):
