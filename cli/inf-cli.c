@@ -51,7 +51,7 @@ parse_options (const InfCommand *command, char **argv, gboolean *ret_wants_help,
   const GOptionEntry help[] = { { "help", .arg_data = ret_wants_help }, G_OPTION_ENTRY_NULL };
 
   if (command->command_line)
-    *command->command_line = g_strdupv (words);
+    inf_set_strv (command->command_line, g_strdupv (words));
   g_option_context_set_help_enabled (context, FALSE);
   g_option_context_set_strict_posix (context, command->is_strict);
   g_option_context_add_main_entries (context, help, NULL);
