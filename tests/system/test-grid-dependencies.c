@@ -154,7 +154,7 @@ test_owner_of_host (void)
   grid_await_state (grid, "oak", "stopped-1", "running");
   grid_assert_prints_on (grid, "elm",
                          "infinity host leases -q | xargs -n1 infinity host stop-lease", "*");
-  assert_prints ("await 'infinity job show stopped-1 | grep -q was.stopped'; cancel stopped", "");
+  assert_prints ("await 'infinity job show stopped-1 | grep -q owner.stopped'; cancel stopped", "");
 }
 
 static void
