@@ -159,22 +159,22 @@ def registered_library_is_sent_alone(lab):
     assert "places add" in type_on(lab, f"{run} || true")
 
 
-def registered_mpi_keeps_its_plugins(lab):
-    type_on(lab, """mount -t tmpfs -o mode=755 tmpfs /usr/local/lib; umask 022; cd /usr/local/lib
+def registered_mpi_asks_for_its_plugins(lab):
+    type_on(lab, """mount -t tmpfs -o mode=755 tmpfs /opt; umask 022; mkdir -p /opt/mpi/lib; cd /opt/mpi/lib
         mkdir openmpi; echo plugin >openmpi/mca_btl_self.so
         echo 'int pal (void) { return 0; }' | cc -xc - -shared -fPIC -Wl,-soname,libopen-pal.so.7 -o libopen-pal.so.7
-        /usr/sbin/ldconfig -X; cd ~/work
+        /usr/sbin/ldconfig -X /opt/mpi/lib; cd ~/work
         echo 'int pal (void); int main (void) { return pal (); }' |
-          cc -xc - -o uses-pal -xnone /usr/local/lib/libopen-pal.so.7""")
-    printed = type_on(lab, "cd work; infinity run -q -H ash sh -c './uses-pal && cat /usr/*/lib/openmpi/*self.so'")
-    assert printed.split() == ["plugin"], printed
+          cc -xc - -o uses-pal -xnone /opt/mpi/lib/libopen-pal.so.7""")
+    printed = type_on(lab, "cd work; infinity run -q -H ash ./uses-pal 2>&1 || true")
+    assert "--with /opt/mpi" in printed, printed
 
 
 def main():
     cases = [generated_and_own_files_are_saved, submission_waits_for_ldconfig, host_with_the_old_version_uses_it,
              queued_job_waits_for_the_whole_upgrade, missing_software_keeps_the_saved_files,
              last_retry_uses_the_new_version, only_a_changed_venv_fails, first_import_does_not_fail_a_job,
-             registered_library_is_sent_alone, registered_mpi_keeps_its_plugins]
+             registered_library_is_sent_alone, registered_mpi_asks_for_its_plugins]
     print(f"1..{len(cases)}")
     with LabGrid(sys.argv[1], n_hosts=3, bare=True) as lab:
         lab_packages.make_private(lab, SUBMITTER)
