@@ -32,6 +32,36 @@ resolve_allowed (InfNode *node, GVariant *policy, GError **error)
   return g_variant_ref_sink (g_variant_dict_end (&dict));
 }
 
+/* Checks that a standby that @policy names is another member of the grid. */
+static gboolean
+check_standby (InfNode *node, GVariant *policy, GError **error)
+{
+  const InfAccount *account = inf_node_get_account (node);
+  g_autoptr (GError) reason = NULL;
+  const char *name = INF_SETTINGS_STANDBY_AUTO;
+  InfPeerId id;
+
+  g_variant_lookup (policy, "standby", "&s", &name);
+  if (g_str_equal (name, INF_SETTINGS_STANDBY_AUTO)
+      || g_str_equal (name, INF_SETTINGS_STANDBY_NONE))
+    return TRUE;
+  if (!inf_node_name_resolve (account->membership, name, &id, &reason))
+    return inf_error_set (error, INF_ERROR_INVALID, "invalid standby: %s", reason->message);
+
+  const InfMember *member
+      = account->membership ? inf_membership_lookup (account->membership, &id) : NULL;
+  if (!member || member->is_removed)
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "invalid standby: '%s' is not a member of the grid", name);
+
+  g_autofree char *own_id = inf_identity_dup_peer_id_text (account->identity);
+  g_autofree char *named_id = inf_peer_id_to_text (&id);
+  if (g_strcmp0 (own_id, named_id) == 0)
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "invalid standby: '%s' is this node; name another one", name);
+  return TRUE;
+}
+
 gboolean
 inf_ops_set_policy (InfNode *node, GVariant *policy, GError **error)
 {
@@ -43,6 +73,8 @@ inf_ops_set_policy (InfNode *node, GVariant *policy, GError **error)
   if (g_variant_lookup (policy, "hosting", "b", &hosting) && hosting && blocked_reason)
     return inf_error_set (error, INF_ERROR_UNSUPPORTED, "this node cannot host jobs: %s",
                           blocked_reason);
+  if (!check_standby (node, policy, error))
+    return FALSE;
   if (g_variant_lookup (policy, "hosting", "b", NULL))
     settings.rules.was_refused = FALSE;
   g_autoptr (GVariant) resolved = resolve_allowed (node, policy, error);

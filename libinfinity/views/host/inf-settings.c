@@ -387,6 +387,12 @@ static const InfField fields[] = {
     .option = "address", .placeholder = "HOST[:PORT]", .label = "Public address",
     .zero_help = "automatic",
     .help = "Advertise this public IP address or DNS name; '' clears it" },
+  { "hold-jobs", INF_BOOLEAN (InfSettings, stands_by), .initial = TRUE, .key = "host/hold-jobs",
+    .option = "hold-jobs", .placeholder = "yes|no", .label = "Hold others' jobs",
+    .help = "Be a standby: hold other nodes' jobs, and run them while those nodes are away" },
+  { "standby", INF_CHARS (InfSettings, standby), .initial_text = INF_SETTINGS_STANDBY_AUTO,
+    .key = "node/standby", .option = "standby", .placeholder = "auto|none|NAME", .label = "Standby",
+    .help = "Let this host run your jobs while your node is away; it gets their files" },
 
   { "paused-until-unix", INF_INT64 (InfSettings, rules.snoozed_until_unix_us),
     .flags = INF_FIELD_KEY_FILE_ONLY, .unit = INF_UNIT_UNIX_MICROSECONDS, .max = G_MAXINT64,

@@ -5,12 +5,17 @@
 
 #define INF_SETTINGS_MAX_OFFERS_BYTES 1000
 #define INF_SETTINGS_MAX_GPUS_BYTES 255
+#define INF_SETTINGS_MAX_STANDBY_BYTES 127
 #define INF_SETTINGS_MAX_ALLOWED 256
 #define INF_SETTINGS_NODE_ID_SIZE_BYTES 32
 #define INF_SCHEDULE_MAX_RANGES 64
 #define INF_MINUTES_PER_DAY 1440
 /* The value of InfOwnerRules.snoozed_until_unix_us for a pause without an end time. */
 #define INF_OWNER_SNOOZED_UNTIL_RESUMED G_MAXINT64
+
+/* The values of InfSettings.standby that don't name a node. */
+#define INF_SETTINGS_STANDBY_AUTO "auto"
+#define INF_SETTINGS_STANDBY_NONE "none"
 
 /* The time between SIGTERM and the forced stop when the owner reclaims the machine. */
 #define INF_HOST_POLICY_MIN_NOTICE_S 5
@@ -104,10 +109,13 @@ typedef struct
   gboolean inhibits_suspend;
   gboolean allows_direct_sockets;
   gboolean is_managed;
+  gboolean stands_by; /* holds other nodes' jobs as their standby */
   InfInternetPolicy internet;
   InfSupernodeMode supernode;
   gboolean relays;
   char address[81];
+  /* "auto", "none", or a node's name or id, as inf_node_name_resolve() takes it. */
+  char standby[INF_SETTINGS_MAX_STANDBY_BYTES + 1];
   gboolean snooze_stops;
   gboolean remote_pause_stops;
   guint16 port;
