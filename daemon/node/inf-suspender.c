@@ -62,7 +62,7 @@ get_note (InfHostLease *lease)
   note->load.slots = inf_host_lease_get_terms (lease)->slots;
   note->load.has_gpus = inf_host_lease_get_terms (lease)->gpus > 0;
   note->load.is_exempt
-      = inf_host_lease_is_submitter (lease, inf_keypair_get_peer_id (context->keypair));
+      = inf_host_lease_has_tenant (lease, inf_keypair_get_peer_id (context->keypair));
   g_object_set_data_full (G_OBJECT (lease), NOTE_KEY, note, g_free);
   return note;
 }

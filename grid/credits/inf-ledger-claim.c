@@ -2,6 +2,8 @@
 
 #include "common/inf-error.h"
 
+#include <string.h>
+
 /* The host's side of a lease. Its vouchers prove the claim, so the host earns its bill without any
  * further help from the submitter.
  *
@@ -10,6 +12,9 @@
 /* A payer that signs no running totals must not make its record too large to publish. */
 #define MAX_UNSETTLED_LEASES 128
 G_STATIC_ASSERT (MAX_UNSETTLED_LEASES <= INF_PAIR_MAX_LEASES);
+
+/* The claim of a standby lease is listed under its own id. */
+#define IS_STANDBY "(listed_job IS lease)"
 
 /* Returns: a lease number above all in @record. The clock keeps the numbers rising if the ledger is
  *   lost, and the ledger does so if the clock is set back */
@@ -27,22 +32,15 @@ choose_number (const InfPairRecord *record, gint64 now_unix_us)
   return number;
 }
 
-/**
- * inf_ledger_open_claim:
- * @terms: (inout): of a paid lease that this node is about to sign; its number and id are set
- * @array_id: (nullable): the array under which the statement lists a batch
- * @error: #INF_ERROR_BUSY if the submitter has too many unsettled leases, or a database error
- */
-gboolean
-inf_ledger_open_claim (InfLedger *ledger, const InfGridId *grid, InfLeaseTerms *terms,
-                       const char *array_id, GError **error)
+static gboolean
+open_claim (InfLedger *ledger, const InfGridId *grid, InfLeaseTerms *terms, const char *array_id,
+            gboolean is_standby, GError **error)
 {
   const InfPair pair = inf_pair_of_lease (grid, terms);
   g_autoptr (InfPairRecord) record = NULL;
   guint8 job_id[INF_JOB_ID_SIZE_BYTES];
   InfPeerId payer;
 
-  inf_ledger_get_listed_job (terms->job_id, array_id, job_id);
   inf_peer_id_of_key (&pair.payer, &payer);
   if (!inf_ledger_get_income (ledger, &payer, &record, error))
     return FALSE;
@@ -56,6 +54,12 @@ inf_ledger_open_claim (InfLedger *ledger, const InfGridId *grid, InfLeaseTerms *
   guint64 number = choose_number (record, terms->signed_unix_us);
   terms->number = number;
   inf_pair_make_lease_id (&pair, number, terms->lease_id);
+  if (is_standby)
+    memcpy (terms->job_id, terms->lease_id, sizeof terms->job_id);
+  inf_ledger_get_listed_job (terms->job_id, array_id, job_id);
+  /* A submitter that guesses the id must not get a claim that outlasts a restart. */
+  if (memcmp (job_id, terms->lease_id, sizeof job_id) == 0)
+    inf_ledger_get_listed_job (terms->job_id, NULL, job_id);
   if (!inf_ledger_begin (ledger, error))
     return FALSE;
   gboolean ok = TRUE;
@@ -68,6 +72,37 @@ inf_ledger_open_claim (InfLedger *ledger, const InfGridId *grid, InfLeaseTerms *
                          INF_DB_ID (terms->lease_id), INF_DB_ID (job_id), INF_DB_ID (payer),
                          INF_DB_UINT (number));
   return inf_ledger_end (ledger, ok, error);
+}
+
+/**
+ * inf_ledger_open_claim:
+ * @terms: (inout): of a paid lease that this node is about to sign; its number and id are set
+ * @array_id: (nullable): the array under which the statement lists a batch
+ * @error: #INF_ERROR_BUSY if the submitter has too many unsettled leases, or a database error
+ */
+gboolean
+inf_ledger_open_claim (InfLedger *ledger, const InfGridId *grid, InfLeaseTerms *terms,
+                       const char *array_id, GError **error)
+{
+  return open_claim (ledger, grid, terms, array_id, FALSE, error);
+}
+
+/* Like inf_ledger_open_claim(), but also sets the job id in @terms to the lease id. */
+gboolean
+inf_ledger_open_standby_claim (InfLedger *ledger, const InfGridId *grid, InfLeaseTerms *terms,
+                               GError **error)
+{
+  return open_claim (ledger, grid, terms, NULL, TRUE, error);
+}
+
+gboolean
+inf_ledger_has_standby_claim (InfLedger *ledger, const guint8 *lease_id)
+{
+  g_auto (InfDbQuery) query
+      = inf_db_query (ledger->db, NULL, "SELECT 1 FROM claims WHERE lease = ?1 AND " IS_STANDBY,
+                      INF_DB_LEASE_ID (lease_id));
+
+  return inf_db_next (&query);
 }
 
 /**
@@ -135,12 +170,13 @@ inf_ledger_get_served (InfLedger *ledger, const guint8 *lease_id, guint64 *ret_u
   return inf_db_next (&query, INF_DB_INTO (*ret_ucredits));
 }
 
-/* Ends the leases that were open when this node stopped. Errors: as inf_ledger_end_claim(). */
+/* Ends the leases that were open when this node stopped, except standby leases. Errors: as
+ * inf_ledger_end_claim(). */
 gboolean
 inf_ledger_end_all_claims (InfLedger *ledger, gint64 now_unix_us, GError **error)
 {
-  g_auto (InfDbQuery) query
-      = inf_db_query (ledger->db, error, "SELECT lease FROM claims WHERE is_open");
+  g_auto (InfDbQuery) query = inf_db_query (
+      ledger->db, error, "SELECT lease FROM claims WHERE is_open AND NOT " IS_STANDBY);
   g_autoptr (GPtrArray) ids = g_ptr_array_new_with_free_func (g_free);
   guint8 id[INF_LEASE_ID_SIZE_BYTES];
 

@@ -28,9 +28,11 @@ static void
 count (InfLedger *ledger, const InfLeaseTerms *terms, gboolean is_given, const char *submitter_name,
        const char *job_name, guint64 served_ms, gint64 now_unix_us)
 {
-  gboolean is_own_job = memcmp (&terms->submitter, &terms->host, sizeof terms->host) == 0;
+  gboolean is_own_lease = memcmp (&terms->submitter, &terms->host, sizeof terms->host) == 0;
+  /* A node pays itself only as a standby, for the job of another node. */
+  gboolean is_given_as_standby = is_given && terms->price_ucredits > 0;
 
-  if (is_own_job || served_ms == 0)
+  if ((is_own_lease && !is_given_as_standby) || served_ms == 0)
     return;
   guint64 counted_ms = get_counted_ms (ledger, terms, is_given);
   if (served_ms <= counted_ms)

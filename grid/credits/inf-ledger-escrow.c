@@ -385,8 +385,8 @@ inf_ledger_list_escrows (InfLedger *ledger, GError **error)
 {
   g_auto (InfDbQuery) query = inf_db_query (
       ledger->db, error,
-      "SELECT lease, job, host, amount, signed, lease_bytes, name FROM escrows WHERE paid IS NULL"
-      " ORDER BY lease");
+      "SELECT lease, job, host, amount, signed, lease_bytes, name, listed_job FROM escrows"
+      " WHERE paid IS NULL ORDER BY lease");
   g_autoptr (GPtrArray) escrows = g_ptr_array_new_with_free_func ((GDestroyNotify)escrow_free);
   InfLedgerEscrow row = { 0 };
   char *name;
@@ -394,7 +394,7 @@ inf_ledger_list_escrows (InfLedger *ledger, GError **error)
   while (inf_db_next (&query, INF_DB_INTO_ID (row.lease_id), INF_DB_INTO_ID (row.job_id),
                       INF_DB_INTO_ID (row.host), INF_DB_INTO (row.amount_ucredits),
                       INF_DB_INTO (row.signed_ucredits), INF_DB_INTO (row.lease),
-                      INF_DB_INTO (name)))
+                      INF_DB_INTO (name), INF_DB_INTO_ID (row.listed_job)))
     {
       row.name = name;
       g_ptr_array_add (escrows, g_memdup2 (&row, sizeof row));

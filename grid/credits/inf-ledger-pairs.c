@@ -415,3 +415,29 @@ inf_ledger_sign_total (InfLedger *ledger, const InfPairRecord *record, gint64 no
     return NULL;
   return g_steal_pointer (&total);
 }
+
+/**
+ * inf_ledger_settle_own_claims:
+ * @error: as for inf_ledger_merge_expense()
+ *
+ * Signs and adopts a running total of the leases that this node has paid to itself, as a standby.
+ * That makes its payments equal to its income. Their record is never published, because it cannot
+ * change the balance.
+ */
+gboolean
+inf_ledger_settle_own_claims (InfLedger *ledger, gint64 now_unix_us, GError **error)
+{
+  g_autoptr (InfPairRecord) record = NULL;
+
+  if (!inf_ledger_get_income (ledger, inf_keypair_get_peer_id (ledger->owner), &record, error))
+    return FALSE;
+  if (inf_pair_record_sum (record).n_ended == 0)
+    return TRUE;
+  g_autoptr (GBytes) total = inf_ledger_sign_total (ledger, record, now_unix_us, error);
+  if (!total)
+    return FALSE;
+  g_autoptr (InfPairRecord) settled = inf_pair_record_apply_total (record, total, error);
+  if (!settled)
+    return FALSE;
+  return inf_ledger_merge_income (ledger, settled, now_unix_us, error);
+}

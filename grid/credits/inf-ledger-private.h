@@ -64,6 +64,11 @@ gboolean inf_ledger_append (InfLedger *ledger, const InfLedgerEntry *entry, GErr
 gboolean inf_ledger_end (InfLedger *ledger, gboolean keep, GError **error);
 void inf_ledger_get_listed_job (const guint8 *job_id, const char *array_id, guint8 *ret_id);
 
+/* inf-ledger-claim.c */
+gboolean inf_ledger_open_standby_claim (InfLedger *ledger, const InfGridId *grid,
+                                        InfLeaseTerms *terms, GError **error);
+gboolean inf_ledger_has_standby_claim (InfLedger *ledger, const guint8 *lease_id);
+
 /* inf-ledger-balance.c */
 gint64 inf_ledger_get_settled_balance (InfLedger *ledger);
 guint64 inf_ledger_get_accrued (InfLedger *ledger, const guint8 *lease_id, gboolean is_income,

@@ -41,6 +41,10 @@ read_leases (InfLedger *ledger, InfTransaction *transaction, gint64 now_us, GErr
   gint64 reserved;
   char *name;
 
+  /* This row has all the jobs that this node has paid for as one submitter's standby. */
+  if (transaction->kind == INF_TRANSACTION_JOB
+      && inf_ledger_has_standby_claim (ledger, transaction->job_id))
+    transaction->name = g_strdup ("standby jobs");
   while (inf_db_next (&query, INF_DB_INTO (name), INF_DB_INTO_ID (share.peer),
                       INF_DB_INTO (share.amount_ucredits), INF_DB_INTO (reserved),
                       INF_DB_INTO_ID (lease_id), INF_DB_INTO (share.n_leases)))

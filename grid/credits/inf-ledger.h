@@ -21,6 +21,7 @@ typedef struct _InfLedger InfLedger;
  * @name: (nullable): the job's name, for the statement
  * @array_id: (nullable): the array under which the statement lists a batch; %NULL in listings
  * @price_ucredits: the rate per second, for checking the bill; 0 in listings
+ * @listed_job: only in listings: the decoded @array_id, or else @job_id
  *
  * Credits set aside for one lease, on the client's side.
  */
@@ -36,6 +37,7 @@ typedef struct
   const char *name;
   const char *array_id;
   guint64 price_ucredits;
+  guint8 listed_job[INF_JOB_ID_SIZE_BYTES];
 } InfLedgerEscrow;
 
 /**
@@ -218,6 +220,7 @@ gboolean inf_ledger_get_income (InfLedger *ledger, const InfPeerId *payer,
                                 InfPairRecord **ret_record, GError **error);
 gboolean inf_ledger_merge_income (InfLedger *ledger, const InfPairRecord *record,
                                   gint64 now_unix_us, GError **error);
+gboolean inf_ledger_settle_own_claims (InfLedger *ledger, gint64 now_unix_us, GError **error);
 gboolean inf_ledger_get_check (InfLedger *ledger, const InfPeerId *payer,
                                InfLedgerCheck *ret_check);
 gboolean inf_ledger_set_check (InfLedger *ledger, const InfPeerId *payer,

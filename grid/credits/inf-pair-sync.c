@@ -279,12 +279,26 @@ on_publish_timer (gpointer user_data)
   publish (peer);
 }
 
+/* After a failure, the next call includes the same leases. */
+static void
+settle_own_claims (InfPairSync *self)
+{
+  g_autoptr (GError) error = NULL;
+
+  if (self->dht && !inf_ledger_settle_own_claims (self->ledger, g_get_real_time (), &error))
+    g_message ("cannot settle the leases that this node has paid to itself: %s", error->message);
+}
+
 /* Schedules an update of the record of @payer, after one of its leases here has changed. */
 void
 inf_pair_sync_publish (InfPairSync *self, const InfPeerId *payer)
 {
+  if (inf_peer_id_equal (payer, &self->own_id))
+    {
+      settle_own_claims (self);
+      return;
+    }
   Peer *peer = get_peer (self, payer);
-
   if (self->dht && !peer->publish_timer)
     peer->publish_timer = g_timeout_add_once (PUBLISH_DELAY_MS, on_publish_timer, peer);
 }
@@ -460,6 +474,7 @@ inf_pair_sync_new (InfLedger *ledger, InfMembership *membership, InfDht *dht, In
   self->next_member = g_random_int ();
   if (!inf_ledger_end_all_claims (ledger, g_get_real_time (), &error))
     g_message ("cannot record the earnings of interrupted leases: %s", error->message);
+  settle_own_claims (self);
   inf_rpc_add_handler (links, &sign_method, on_sign, inf_pair_sync_ref (self),
                        (GDestroyNotify)inf_pair_sync_unref);
   g_signal_connect_swapped (gossip, "peer-joined", G_CALLBACK (refresh_partner), self);

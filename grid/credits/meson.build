@@ -12,6 +12,7 @@ grid_credits_lib = static_library('inf-grid-credits',
   'inf-ledger.c',
   'inf-pair-record.c',
   'inf-pair-sync.c',
+  'inf-standby-lease.c',
   c_pch: '../..' / gio_pch,
   dependencies: [grid_lease_dep, dht_dep])
 

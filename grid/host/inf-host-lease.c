@@ -17,7 +17,7 @@ struct _InfHostLease
 
   InfLease *lease;
   InfHostLeaseParts parts;
-  InfPeerId submitter;
+  InfTenant tenant;
   char *submitter_name;
   char *array_id;
   char *job_name;
@@ -60,6 +60,7 @@ inf_host_lease_finalize (GObject *object)
   inf_lease_collector_free (self->parts.collector);
   g_object_unref (self->parts.files);
   inf_host_payments_free (self->parts.payments);
+  g_object_unref (self->parts.followers);
   inf_lease_unref (self->lease);
   g_free (self->submitter_name);
   g_free (self->array_id);
@@ -166,15 +167,14 @@ on_overdrawn (const char *message, gpointer user_data)
 /**
  * inf_host_lease_new:
  * @lease: a lease that this node has signed
- * @submitter: the node from which input files are downloaded
- * @submitter_name: shown to the owner
+ * @submitter_name: the name of the principal of @tenant, which is shown to the owner
  * @array_id: (nullable): as in #InfLeaseRequest
  * @job_name: (nullable): likewise
  *
  * Returns: (transfer full): a lease that ends automatically if it is not used or not paid
  */
 InfHostLease *
-inf_host_lease_new (InfJobContext *context, InfLease *lease, const InfPeerId *submitter,
+inf_host_lease_new (InfJobContext *context, InfLease *lease, const InfTenant *tenant,
                     const char *submitter_name, const char *array_id, const char *job_name)
 {
   InfHostLease *self = g_object_new (INF_TYPE_HOST_LEASE, NULL);
@@ -182,22 +182,23 @@ inf_host_lease_new (InfJobContext *context, InfLease *lease, const InfPeerId *su
 
   self->lease = inf_lease_ref (lease);
   parts->context = inf_job_context_ref (context);
+  parts->followers = inf_lease_followers_new (&tenant->payer);
   parts->payments = inf_host_payments_new (context, lease, on_overdrawn, self);
   parts->meter = inf_host_payments_get_meter (parts->payments);
-  parts->files = inf_lease_files_new (context, submitter, parts->meter);
+  parts->files = inf_lease_files_new (context, tenant, parts->meter);
   parts->sandbox = inf_lease_sandbox_new (context, lease, parts->files);
   parts->spool = inf_lease_spool_new ();
   g_signal_connect_object (parts->spool, "failed", G_CALLBACK (on_part_failed), self,
                            G_CONNECT_SWAPPED);
-  parts->checkpoints = inf_lease_checkpoints_new (context, parts->files);
+  parts->checkpoints = inf_lease_checkpoints_new (context, parts->files, parts->followers);
   inf_lease_log_set_func (inf_lease_sandbox_get_log (parts->sandbox), inf_lease_checkpoints_feed,
                           parts->checkpoints);
-  parts->collector = inf_lease_collector_new (context, lease, parts->files);
+  parts->collector = inf_lease_collector_new (context, lease, parts->files, parts->followers);
   parts->heartbeat = inf_lease_heartbeat_new (context, lease, parts->files, on_ended_elsewhere,
                                               on_suspended_elsewhere, self);
   g_signal_connect_object (parts->sandbox, "ended", G_CALLBACK (on_sandbox_ended), self,
                            G_CONNECT_SWAPPED);
-  self->submitter = *submitter;
+  self->tenant = *tenant;
   self->submitter_name = g_strdup (submitter_name);
   self->array_id = g_strdup (array_id);
   self->job_name = g_strdup (job_name);
@@ -247,6 +248,8 @@ write_state (InfHostLease *self)
     .discarded = (char **)inf_host_lease_get_discarded (self),
     .resources = inf_host_lease_get_resource_use (self),
     .lookups = lookups,
+    .has_standby = inf_tenant_has_standby (&self->tenant),
+    .principal = self->tenant.principal,
   };
   g_autoptr (GError) error = NULL;
 
@@ -274,9 +277,10 @@ inf_host_lease_restore (InfJobContext *context, const char *path, GError **error
 
   if (!saved)
     return NULL;
-  const InfParticipant *submitter = saved->prepare->participants->pdata[0];
-  InfHostLease *self = inf_host_lease_new (context, saved->lease, &submitter->peer_id,
-                                           saved->submitter_name, saved->array_id, NULL);
+  const InfPeerId *payer = &((InfParticipant *)saved->prepare->participants->pdata[0])->peer_id;
+  const InfTenant tenant = inf_tenant_make (payer, saved->has_standby ? &saved->principal : payer);
+  InfHostLease *self = inf_host_lease_new (context, saved->lease, &tenant, saved->submitter_name,
+                                           saved->array_id, NULL);
   self->restored = inf_record_ref (saved);
   self->since_unix_us = saved->since_unix_us;
   self->ended_unix_us = saved->ended_unix_us ? saved->ended_unix_us : now_unix_us;
@@ -301,10 +305,10 @@ inf_host_lease_restore (InfJobContext *context, const char *path, GError **error
   return self;
 }
 
-const InfPeerId *
-inf_host_lease_get_submitter (InfHostLease *lease)
+const InfTenant *
+inf_host_lease_get_tenant (InfHostLease *lease)
 {
-  return &lease->submitter;
+  return &lease->tenant;
 }
 
 /* Returns: (nullable): the array that the job is a batch of. Another submitter can claim that id.
@@ -604,9 +608,15 @@ inf_host_lease_submitter_gone (InfHostLease *lease)
 }
 
 gboolean
-inf_host_lease_is_submitter (InfHostLease *lease, const InfPeerId *peer_id)
+inf_host_lease_is_payer (InfHostLease *lease, const InfPeerId *peer_id)
 {
-  return inf_peer_id_equal (&lease->submitter, peer_id);
+  return inf_peer_id_equal (&lease->tenant.payer, peer_id);
+}
+
+gboolean
+inf_host_lease_has_tenant (InfHostLease *lease, const InfPeerId *tenant_id)
+{
+  return inf_peer_id_equal (&lease->tenant.id, tenant_id);
 }
 
 /**
@@ -830,16 +840,16 @@ inf_host_lease_charge (InfHostLease *lease, InfQuotas *quotas, gint64 now_us)
   if (lease->machine.phase == INF_LEASE_PHASE_STAGING)
     inf_lease_files_note_progress (lease->parts.files);
   const InfUsedTime used = inf_meter_host_take_used_time (lease->parts.meter, now_us);
-  inf_quotas_charge (quotas, &lease->submitter, &used, now_us);
+  inf_quotas_charge (quotas, &lease->tenant.id, &used, now_us);
   if (lease->machine.phase >= INF_LEASE_PHASE_STOPPED)
     lease->is_preemptible
         = inf_host_lease_is_expendable (lease)
-          || inf_quotas_get_blocked_us (quotas, &lease->submitter, INF_UNPAID_STORING, now_us) > 0;
+          || inf_quotas_get_blocked_us (quotas, &lease->tenant.id, INF_UNPAID_STORING, now_us) > 0;
   else if (lease->machine.suspension.is_frozen)
     lease->is_preemptible = inf_lease_machine_has_waited_for_others (&lease->machine, now_us);
   else
     lease->is_preemptible = !inf_lease_sandbox_is_running_program (lease->parts.sandbox)
-                            && inf_quotas_must_yield (quotas, &lease->submitter, now_us);
+                            && inf_quotas_must_yield (quotas, &lease->tenant.id, now_us);
   return lease->is_preemptible != was_preemptible;
 }
 

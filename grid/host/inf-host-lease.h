@@ -26,6 +26,7 @@ G_DECLARE_FINAL_TYPE (InfHostLease, inf_host_lease, INF, HOST_LEASE, GObject)
 typedef struct
 {
   InfJobContext *context;
+  InfLeaseFollowers *followers;
   InfHostPayments *payments;
   InfMeterHost *meter; /* owned by @payments */
   InfLeaseFiles *files;
@@ -36,13 +37,13 @@ typedef struct
   InfLeaseHeartbeat *heartbeat;
 } InfHostLeaseParts;
 
-InfHostLease *inf_host_lease_new (InfJobContext *context, InfLease *lease,
-                                  const InfPeerId *submitter, const char *submitter_name,
-                                  const char *array_id, const char *job_name);
+InfHostLease *inf_host_lease_new (InfJobContext *context, InfLease *lease, const InfTenant *tenant,
+                                  const char *submitter_name, const char *array_id,
+                                  const char *job_name);
 InfHostLease *inf_host_lease_restore (InfJobContext *context, const char *path, GError **error);
 
 const InfHostLeaseParts *inf_host_lease_get_parts (InfHostLease *lease);
-const InfPeerId *inf_host_lease_get_submitter (InfHostLease *lease);
+const InfTenant *inf_host_lease_get_tenant (InfHostLease *lease);
 InfLease *inf_host_lease_get_lease (InfHostLease *lease);
 const InfLeaseTerms *inf_host_lease_get_terms (InfHostLease *lease);
 InfHostLeaseState inf_host_lease_get_state (InfHostLease *lease);
@@ -95,7 +96,8 @@ gboolean inf_host_lease_is_saved (InfHostLease *lease);
 gboolean inf_host_lease_is_active (InfHostLease *lease);
 gboolean inf_host_lease_runs_with (InfHostLease *lease, const guint8 *job_id,
                                    const InfPeerId *peer_id);
-gboolean inf_host_lease_is_submitter (InfHostLease *lease, const InfPeerId *peer_id);
+gboolean inf_host_lease_is_payer (InfHostLease *lease, const InfPeerId *peer_id);
+gboolean inf_host_lease_has_tenant (InfHostLease *lease, const InfPeerId *tenant_id);
 
 GBytes *inf_host_lease_read_log (InfHostLease *lease, guint64 offset, gsize max_bytes,
                                  guint64 *ret_start);

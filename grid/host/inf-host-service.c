@@ -44,7 +44,7 @@ find_leader (InfHostService *self, InfHostLease *lease, const InfLeasePrepare *p
     {
       InfLeaseFiles *other = inf_host_lease_get_parts (self->leases->all->pdata[i])->files;
 
-      if (inf_lease_files_is_leading (other, inf_host_lease_get_submitter (lease), prepare)
+      if (inf_lease_files_is_leading (other, inf_host_lease_get_tenant (lease), prepare)
           && (!leader || inf_lease_files_began_after (other, leader)))
         leader = other;
     }
@@ -65,7 +65,7 @@ on_prepare (InfRpcCall *call, gpointer request, gpointer user_data)
   gboolean mounts_inputs
       = prepare->mounts_inputs && inf_host_admission_can_mount_inputs (self->admission);
   /* Inputs that are shared with a leader must not count twice. */
-  if (!(mounts_inputs && input_bytes <= inf_host_disk_get_limit (self->leases->disk)
+  if (!(mounts_inputs && input_bytes <= inf_host_disk_get_job_limit (self->leases->disk)
         && find_leader (self, lease, prepare))
       && !inf_host_disk_make_space (self->leases->disk, lease, input_bytes, &error))
     {
@@ -84,11 +84,18 @@ on_prepare (InfRpcCall *call, gpointer request, gpointer user_data)
   inf_lease_serve_prepare (lease, call, &limits, find_leader (self, lease, prepare));
 }
 
+typedef enum
+{
+  PAYER_ONLY,
+  PAYER_OR_READER,
+} Callers;
+
 /* A method that concerns only the lease that its request names. */
 typedef struct
 {
   const InfRpcMethod *method;
   void (*serve) (InfHostLease *lease, InfRpcCall *call);
+  Callers callers;
   InfHostService *service;
 } LeaseMethod;
 
@@ -108,9 +115,28 @@ on_lease_call (InfRpcCall *call, gpointer request, gpointer user_data)
       inf_rpc_return (call, &deleted->stopped);
       return;
     }
-  InfHostLease *lease = inf_lease_table_find_for (leases, call, id);
+  InfHostLease *lease = method->callers == PAYER_OR_READER
+                            ? inf_lease_table_find_to_read (leases, call, id)
+                            : inf_lease_table_find_for (leases, call, id);
   if (lease)
     method->serve (lease, call);
+}
+
+/* All failures look alike, so that outsiders cannot learn which leases exist. */
+static void
+on_admit (InfRpcCall *call, gpointer request, gpointer user_data)
+{
+  InfHostService *self = user_data;
+  g_autoptr (InfLeaseTicket) ticket
+      = inf_lease_ticket_verify (((InfLeaseData *)request)->data, inf_rpc_get_peer_id (call), NULL);
+  gboolean is_admitted = FALSE;
+
+  if (ticket)
+    is_admitted = inf_lease_table_admit (self->leases, ticket);
+  if (is_admitted)
+    inf_rpc_return (call, NULL);
+  else
+    inf_rpc_return_new_error (call, INF_ERROR_NOT_FOUND, "no such lease");
 }
 
 static void
@@ -141,7 +167,7 @@ on_heartbeat (InfRpcCall *call, gpointer request, gpointer user_data)
     {
       InfHostLease *lease = self->leases->all->pdata[i];
 
-      if (inf_host_lease_is_submitter (lease, &heartbeat->submitter)
+      if (inf_host_lease_is_payer (lease, &heartbeat->submitter)
           && memcmp (inf_host_lease_get_terms (lease)->job_id, heartbeat->job_id,
                      sizeof heartbeat->job_id)
                  == 0)
@@ -182,7 +208,7 @@ on_status (InfRpcCall *call, gpointer request, gpointer user_data)
 {
   InfHostService *self = user_data;
   const InfLeaseStatus *status = request;
-  InfHostLease *lease = inf_lease_table_find_for (self->leases, call, status->lease_id);
+  InfHostLease *lease = inf_lease_table_find_to_read (self->leases, call, status->lease_id);
 
   if (!lease)
     return;
@@ -200,7 +226,7 @@ on_close (InfRpcCall *call, gpointer request, gpointer user_data)
                                                 ((InfLeaseRef *)request)->lease_id);
 
   /* An unknown lease is closed already, or was not paid before this node restarted. */
-  if (lease && inf_host_lease_is_submitter (lease, inf_rpc_get_peer_id (call)))
+  if (lease && inf_host_lease_is_payer (lease, inf_rpc_get_peer_id (call)))
     inf_lease_serve_close (lease, call);
   else
     inf_rpc_return (call, NULL);
@@ -226,9 +252,8 @@ on_exec (InfLinkIncoming *incoming, gpointer user_data)
   InfHostLease *lease = header ? inf_lease_table_lookup (self->leases, header->lease_id) : NULL;
 
   inf_record_unref (header);
-  if (lease && inf_host_lease_is_submitter (lease, inf_link_incoming_get_peer_id (incoming))
-      && inf_host_admission_check_pays (self->admission, inf_host_lease_get_submitter (lease),
-                                        &error))
+  if (lease && inf_host_lease_is_payer (lease, inf_link_incoming_get_peer_id (incoming))
+      && inf_host_admission_check_pays (self->admission, inf_host_lease_get_tenant (lease), &error))
     {
       inf_lease_serve_exec (lease, incoming);
       return;
@@ -252,26 +277,23 @@ inf_host_service_new (InfJobContext *context)
     const InfRpcMethod *method;
     InfRpcHandler func;
   } methods[] = {
-    { &inf_method_lease_prepare, on_prepare },
-    { &inf_method_lease_close, on_close },
-    { &inf_method_lease_release, on_release },
-    { &inf_method_lease_notice, on_notice },
-    { &inf_method_host_ping, on_ping },
-    { &inf_method_job_status, on_status },
-    { &inf_method_lease_heartbeat, on_heartbeat },
+    { &inf_method_lease_prepare, on_prepare }, { &inf_method_lease_admit, on_admit },
+    { &inf_method_lease_close, on_close },     { &inf_method_lease_release, on_release },
+    { &inf_method_lease_notice, on_notice },   { &inf_method_host_ping, on_ping },
+    { &inf_method_job_status, on_status },     { &inf_method_lease_heartbeat, on_heartbeat },
   };
   InfHostService *self = g_object_new (INF_TYPE_HOST_SERVICE, NULL);
   const LeaseMethod lease_methods[] = {
-    { &inf_method_lease_progress, inf_lease_serve_progress, self },
-    { &inf_method_lease_check, inf_lease_serve_check, self },
-    { &inf_method_lease_pay, inf_lease_serve_pay, self },
-    { &inf_method_lease_follow, inf_lease_serve_follow, self },
-    { &inf_method_lease_browse, inf_lease_serve_browse, self },
-    { &inf_method_lease_terminate, inf_lease_serve_terminate, self },
-    { &inf_method_lease_stop, inf_lease_serve_stop, self },
-    { &inf_method_lease_outputs, inf_lease_serve_outputs, self },
-    { &inf_method_lease_lookups, inf_lease_serve_lookups, self },
-    { &inf_method_lease_savepoint, inf_lease_serve_savepoint, self },
+    { &inf_method_lease_progress, inf_lease_serve_progress, PAYER_OR_READER, self },
+    { &inf_method_lease_check, inf_lease_serve_check, PAYER_ONLY, self },
+    { &inf_method_lease_pay, inf_lease_serve_pay, PAYER_ONLY, self },
+    { &inf_method_lease_follow, inf_lease_serve_follow, PAYER_OR_READER, self },
+    { &inf_method_lease_browse, inf_lease_serve_browse, PAYER_OR_READER, self },
+    { &inf_method_lease_terminate, inf_lease_serve_terminate, PAYER_OR_READER, self },
+    { &inf_method_lease_stop, inf_lease_serve_stop, PAYER_OR_READER, self },
+    { &inf_method_lease_outputs, inf_lease_serve_outputs, PAYER_OR_READER, self },
+    { &inf_method_lease_lookups, inf_lease_serve_lookups, PAYER_OR_READER, self },
+    { &inf_method_lease_savepoint, inf_lease_serve_savepoint, PAYER_OR_READER, self },
   };
   const CheckpointMethod checkpoint_methods[] = {
     { &inf_method_checkpoint_request, inf_lease_checkpoints_serve_request, self },

@@ -407,6 +407,8 @@ inf_lease_serve_follow (InfHostLease *lease, InfRpcCall *call)
                       || request->offset < inf_lease_spool_get_size_bytes (spool);
   Follow *follow = g_new (Follow, 1);
 
+  inf_lease_followers_note_follow (inf_host_lease_get_parts (lease)->followers,
+                                   inf_rpc_get_peer_id (call));
   inf_lease_spool_acknowledge (spool, request->offset);
   *follow = (Follow){ g_object_ref (lease), call,
                       g_timeout_source_new (has_news ? 0 : INF_LEASE_FOLLOW_WAIT_MS) };

@@ -79,20 +79,29 @@ charge_leases (InfLeaseTable *self)
     g_signal_emit_by_name (self, "capacity-changed");
 }
 
+static gboolean
+is_removed (InfLeaseTable *self, const InfPeerId *peer_id)
+{
+  const InfMember *member
+      = inf_membership_lookup (inf_gossip_get_membership (self->context->gossip), peer_id);
+
+  return member && member->is_removed;
+}
+
 /* A prepaid job would otherwise run on, although nobody can cancel it or fetch its results. */
 static void
 end_leases_of_removed_nodes (InfLeaseTable *self)
 {
-  InfMembership *membership = inf_gossip_get_membership (self->context->gossip);
   g_autoptr (GPtrArray) leases = inf_lease_table_list (self);
 
   for (guint i = 0; i < leases->len; i++)
     {
       InfHostLease *lease = leases->pdata[i];
-      const InfMember *submitter
-          = inf_membership_lookup (membership, inf_host_lease_get_submitter (lease));
+      const InfTenant *tenant = inf_host_lease_get_tenant (lease);
+      gboolean has_removed_node
+          = is_removed (self, &tenant->payer) || is_removed (self, &tenant->principal);
 
-      if (submitter && submitter->is_removed && inf_host_lease_holds_slots (lease)
+      if (has_removed_node && inf_host_lease_holds_slots (lease)
           && !inf_host_lease_is_stopping (lease))
         inf_host_lease_end_async (lease, &(InfCause){ INF_CAUSE_SUBMITTER_REMOVED }, NULL, NULL);
     }
@@ -114,7 +123,7 @@ record_deletion (InfLeaseTable *self, InfHostLease *lease, InfCauseCode code)
   g_autoptr (GBytes) bill
       = inf_host_payments_make_bill (inf_host_lease_get_parts (lease)->payments);
   gint64 age_us = g_get_real_time () - inf_host_lease_get_ended_unix_us (lease);
-  InfDeletedLease deleted = { .submitter = *inf_host_lease_get_submitter (lease),
+  InfDeletedLease deleted = { .submitter = inf_host_lease_get_tenant (lease)->payer,
                               .stopped = { bill, inf_host_lease_get_end_cause (lease) },
                               .cause = &(InfCause){ code, .duration_us = MAX (age_us, 0) } };
 
@@ -149,7 +158,7 @@ on_submitter_gone (InfGossip *gossip, const InfPeerId *peer_id, gpointer user_da
   g_autoptr (GPtrArray) leases = inf_lease_table_list (user_data);
 
   for (guint i = 0; i < leases->len; i++)
-    if (inf_host_lease_is_submitter (leases->pdata[i], peer_id))
+    if (inf_host_lease_is_payer (leases->pdata[i], peer_id))
       inf_host_lease_submitter_gone (leases->pdata[i]);
 }
 
@@ -210,36 +219,36 @@ inf_lease_table_delete_saved (const char *local_dir, GError **error)
 }
 
 static guint
-count_leases_of (InfLeaseTable *self, const InfPeerId *submitter)
+count_leases_of (InfLeaseTable *self, const InfPeerId *tenant_id)
 {
   guint n = 0;
 
   for (guint i = 0; i < self->all->len; i++)
-    n += inf_host_lease_is_submitter (self->all->pdata[i], submitter);
+    n += inf_host_lease_has_tenant (self->all->pdata[i], tenant_id);
   return n;
 }
 
 /* Makes room for a new lease, if necessary by deleting the oldest results that may be evicted. */
 gboolean
-inf_lease_table_make_room (InfLeaseTable *self, const InfPeerId *submitter, guint slots)
+inf_lease_table_make_room (InfLeaseTable *self, const InfPeerId *tenant_id, guint slots)
 {
   InfHostLease *oldest = NULL;
   guint n_extra = MIN (slots, MAX_EXTRA_LEASES);
-  gboolean has_too_many = count_leases_of (self, submitter) >= MAX_LEASES_PER_SUBMITTER + n_extra;
+  gboolean has_too_many = count_leases_of (self, tenant_id) >= MAX_LEASES_PER_SUBMITTER + n_extra;
 
   if (!has_too_many && self->all->len < MAX_LEASES + n_extra)
     return TRUE;
-  guint share = (MAX_LEASES + n_extra) / inf_host_disk_count_submitters (self->disk, submitter);
+  guint share = (MAX_LEASES + n_extra) / inf_host_disk_count_submitters (self->disk, tenant_id);
   for (guint i = 0; i < self->all->len; i++)
     {
       InfHostLease *lease = self->all->pdata[i];
 
       if (!inf_host_lease_is_expendable (lease)
-          && count_leases_of (self, inf_host_lease_get_submitter (lease)) <= share)
+          && count_leases_of (self, &inf_host_lease_get_tenant (lease)->id) <= share)
         continue;
       /* A submitter that has lost its jobs would otherwise be refused for ever. */
       if (has_too_many
-          && !(inf_host_lease_is_submitter (lease, submitter) && inf_host_lease_is_saved (lease)
+          && !(inf_host_lease_has_tenant (lease, tenant_id) && inf_host_lease_is_saved (lease)
                && inf_host_lease_is_expendable (lease)))
         continue;
       if (inf_host_lease_is_preemptible (lease) && !inf_host_lease_is_in_use (lease)
@@ -293,23 +302,22 @@ on_released (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 static gboolean
-is_unused_lease_of (InfHostLease *lease, const InfPeerId *submitter, const guint8 *job_id)
+is_unused_lease_of (InfHostLease *lease, const InfPeerId *payer, const guint8 *job_id)
 {
   const InfLeaseTerms *terms = inf_host_lease_get_terms (lease);
 
-  return inf_host_lease_is_submitter (lease, submitter)
+  return inf_host_lease_is_payer (lease, payer)
          && memcmp (terms->job_id, job_id, sizeof terms->job_id) == 0
          && inf_host_lease_get_state (lease) < INF_HOST_LEASE_RUNNING;
 }
 
 void
-inf_lease_table_release_unused (InfLeaseTable *self, const InfPeerId *submitter,
-                                const guint8 *job_id)
+inf_lease_table_release_unused (InfLeaseTable *self, const InfPeerId *payer, const guint8 *job_id)
 {
   g_autoptr (GPtrArray) leases = inf_lease_table_list (self);
 
   for (guint i = 0; i < leases->len; i++)
-    if (is_unused_lease_of (leases->pdata[i], submitter, job_id))
+    if (is_unused_lease_of (leases->pdata[i], payer, job_id))
       inf_host_lease_end_async (leases->pdata[i], NULL, on_released, NULL);
 }
 
@@ -329,20 +337,67 @@ inf_lease_table_lookup (InfLeaseTable *self, const guint8 *lease_id)
   return NULL;
 }
 
-/* Returns the lease if the caller is its submitter. Otherwise replies with an error and returns
+static void
+reply_not_found (InfLeaseTable *self, InfRpcCall *call, const guint8 *lease_id)
+{
+  const InfDeletedLease *deleted
+      = inf_deleted_leases_lookup (self->deleted, lease_id, inf_rpc_get_peer_id (call));
+  g_autofree char *text = deleted ? inf_deleted_lease_explain (deleted) : NULL;
+
+  inf_rpc_return_new_error (call, INF_ERROR_NOT_FOUND, "%s", text ?: "no such lease");
+}
+
+/* Returns the lease if the caller is its payer. Otherwise replies with an error and returns
  * NULL. */
 InfHostLease *
 inf_lease_table_find_for (InfLeaseTable *self, InfRpcCall *call, const guint8 *lease_id)
 {
   InfHostLease *lease = inf_lease_table_lookup (self, lease_id);
 
-  if (lease && inf_host_lease_is_submitter (lease, inf_rpc_get_peer_id (call)))
+  if (lease && inf_host_lease_is_payer (lease, inf_rpc_get_peer_id (call)))
     return lease;
-  const InfDeletedLease *deleted
-      = inf_deleted_leases_lookup (self->deleted, lease_id, inf_rpc_get_peer_id (call));
-  g_autofree char *text = deleted ? inf_deleted_lease_explain (deleted) : NULL;
-  inf_rpc_return_new_error (call, INF_ERROR_NOT_FOUND, "%s", text ?: "no such lease");
+  reply_not_found (self, call, lease_id);
   return NULL;
+}
+
+/* Like inf_lease_table_find_for(), but the caller may also be the lease's reader. */
+InfHostLease *
+inf_lease_table_find_to_read (InfLeaseTable *self, InfRpcCall *call, const guint8 *lease_id)
+{
+  InfHostLease *lease = inf_lease_table_lookup (self, lease_id);
+
+  if (lease
+      && inf_lease_followers_contains (inf_host_lease_get_parts (lease)->followers,
+                                       inf_rpc_get_peer_id (call)))
+    return lease;
+  reply_not_found (self, call, lease_id);
+  return NULL;
+}
+
+/**
+ * inf_lease_table_admit:
+ * @ticket: from inf_lease_ticket_verify()
+ *
+ * Replaces the reader of a prepaid or deleted lease.
+ *
+ * Returns: whether the ticket's signer has such a lease
+ */
+gboolean
+inf_lease_table_admit (InfLeaseTable *self, const InfLeaseTicket *ticket)
+{
+  InfHostLease *lease = inf_lease_table_lookup (self, ticket->lease_id);
+  InfPeerId payer;
+
+  inf_peer_id_of_key (&ticket->payer, &payer);
+  if (!lease || inf_host_lease_get_state (lease) == INF_HOST_LEASE_CLOSED)
+    return inf_deleted_leases_admit (self->deleted, ticket->lease_id, &payer, &ticket->reader);
+  if (!inf_host_lease_is_payer (lease, &payer)
+      || !inf_lease_is_prepaid (inf_host_lease_get_lease (lease)))
+    return FALSE;
+  const InfHostLeaseParts *parts = inf_host_lease_get_parts (lease);
+  inf_lease_followers_admit (parts->followers, &ticket->reader);
+  inf_lease_collector_grant (parts->collector);
+  return TRUE;
 }
 
 /**

@@ -35,13 +35,16 @@ struct _InfLeaseTable
 
 InfLeaseTable *inf_lease_table_new (InfJobContext *context);
 gboolean inf_lease_table_delete_saved (const char *local_dir, GError **error);
-gboolean inf_lease_table_make_room (InfLeaseTable *table, const InfPeerId *submitter, guint slots);
+gboolean inf_lease_table_make_room (InfLeaseTable *table, const InfPeerId *tenant_id, guint slots);
 void inf_lease_table_add (InfLeaseTable *table, InfHostLease *lease);
-void inf_lease_table_release_unused (InfLeaseTable *table, const InfPeerId *submitter,
+void inf_lease_table_release_unused (InfLeaseTable *table, const InfPeerId *payer,
                                      const guint8 *job_id);
 InfHostLease *inf_lease_table_lookup (InfLeaseTable *table, const guint8 *lease_id);
 InfHostLease *inf_lease_table_find_for (InfLeaseTable *table, InfRpcCall *call,
                                         const guint8 *lease_id);
+InfHostLease *inf_lease_table_find_to_read (InfLeaseTable *table, InfRpcCall *call,
+                                            const guint8 *lease_id);
+gboolean inf_lease_table_admit (InfLeaseTable *table, const InfLeaseTicket *ticket);
 GPtrArray *inf_lease_table_list (InfLeaseTable *table);
 guint inf_lease_table_count_active (InfLeaseTable *table);
 gboolean inf_lease_table_has (InfLeaseTable *table, gboolean (*matches) (InfHostLease *));

@@ -39,6 +39,10 @@ const InfRpcMethod inf_method_lease_check
 const InfRpcMethod inf_method_lease_pay
     = { "lease.pay", &inf_lease_pay_type, NULL, 5000, INF_RPC_DURABLE };
 
+/* The request holds a ticket, which makes the caller the lease's reader; see inf-lease-ticket.h. */
+const InfRpcMethod inf_method_lease_admit
+    = { "lease.admit", &inf_lease_data_type, NULL, REQUEST_TIMEOUT_MS };
+
 /* The reply holds the next output of a lease. It is delayed briefly if there is none. */
 const InfRpcMethod inf_method_lease_follow
     = { "lease.follow", &inf_lease_follow_type, &inf_lease_followed_type, 10000, INF_RPC_BULK };
@@ -90,8 +94,8 @@ const InfRpcMethod inf_method_checkpoint_request
 const InfRpcMethod inf_method_checkpoint_confirm
     = { "checkpoint.confirm", &inf_job_ref_type, NULL, 30000 };
 
-/* From the first host to the submitter, which replies when it has saved the checkpoint. The caller
- * derives the timeout from the size. */
+/* From the first host to the submitter, or to the reader if that has followed last. It replies when
+ * it has saved the checkpoint. The caller derives the timeout from the size. */
 const InfRpcMethod inf_method_checkpoint_submit
     = { "checkpoint.submit", &inf_checkpoint_offer_type, NULL, 0, INF_RPC_DURABLE };
 

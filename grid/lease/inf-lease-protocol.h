@@ -6,8 +6,10 @@
 #include "grid/lease/inf-lease-outputs.h"
 #include "grid/lease/inf-lease-prepare.h"
 #include "grid/lease/inf-lease-request.h"
+#include "grid/lease/inf-lease-ticket.h"
 #include "grid/lease/inf-pack-request.h"
 #include "grid/lease/inf-slot-offer.h"
+#include "grid/lease/inf-standby-note.h"
 #include "grid/runtime/net/inf-net-protocol.h"
 
 /* The calls between a job's submitter and its hosts. inf-lease-protocol.c describes each. */
@@ -17,7 +19,7 @@ extern const InfRpcMethod inf_method_slots_wait, inf_method_lease_request, inf_m
     inf_method_lease_terminate, inf_method_lease_stop, inf_method_lease_outputs,
     inf_method_lease_savepoint, inf_method_lease_lookups, inf_method_lease_close,
     inf_method_host_ping, inf_method_lease_notice;
-extern const InfRpcMethod inf_method_lease_extend;
+extern const InfRpcMethod inf_method_lease_extend, inf_method_lease_admit;
 extern const InfRpcMethod inf_method_lease_follow, inf_method_lease_heartbeat;
 
 extern const InfRpcMethod inf_method_checkpoint_request, inf_method_checkpoint_confirm,

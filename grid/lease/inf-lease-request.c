@@ -2,6 +2,7 @@
 
 #include "common/inf-gpu-offer.h"
 #include "common/inf-name-list.h"
+#include "grid/lease/inf-standby-note.h"
 
 #include <string.h>
 
@@ -45,9 +46,11 @@ static const InfField request_fields[] = {
     .flags = INF_FIELD_OPTIONAL },
   { "gpu-memory-bytes", INF_UINT64 (InfLeaseRequest, gpu_memory_bytes),
     .flags = INF_FIELD_OPTIONAL },
+  { "note", INF_BYTES (InfLeaseRequest, note), .max = INF_STANDBY_NOTE_MAX_SIZE_BYTES,
+    .flags = INF_FIELD_NULLABLE | INF_FIELD_OPTIONAL },
 };
 const InfRecordType inf_lease_request_type
-    = { "lease request", INF_FIELDS (InfLeaseRequest, request_fields), .max_size_bytes = 3072 };
+    = { "lease request", INF_FIELDS (InfLeaseRequest, request_fields), .max_size_bytes = 4096 };
 
 static const InfField extension_fields[] = {
   { "lease-id", INF_FIXED_BYTES (InfLeaseExtension, lease_id) },

@@ -24,6 +24,7 @@
  * @job_name: the name of the job or its array, which the host shows to all members
  * @gpus: the number of whole cards
  * @gpu_memory_bytes: the least video memory of each
+ * @note: (nullable): if the sender is a standby, the note of the job's submitter
  *
  * A submitter's request for a lease. It is not signed, because the link authenticates the sender.
  */
@@ -45,6 +46,7 @@ typedef struct
   char *job_name;
   guint gpus;
   guint64 gpu_memory_bytes;
+  GBytes *note;
 } InfLeaseRequest;
 
 /**

@@ -21,6 +21,11 @@ check_terms (gpointer record, GError **error)
 
   if (terms->expires_unix_us <= terms->signed_unix_us)
     return inf_field_reject (error, "it expires before it was signed");
+  gboolean is_for_standby = terms->price_ucredits == 0 && terms->memory_bytes == 0
+                            && terms->gpus == 0
+                            && memcmp (terms->job_id, terms->lease_id, sizeof terms->job_id) == 0;
+  if (terms->slots == 0 && !is_for_standby)
+    return inf_field_reject (error, "it is for a job, but has no slots");
   return TRUE;
 }
 
@@ -30,7 +35,7 @@ static const InfField terms_fields[] = {
   { "job-id", INF_FIXED_BYTES (InfLeaseTerms, job_id) },
   { "submitter", INF_FIXED_BYTES (InfLeaseTerms, submitter) },
   { "host", INF_FIXED_BYTES (InfLeaseTerms, host) },
-  { "slots", INF_UINT32 (InfLeaseTerms, slots), .min = 1, .max = INF_LEASE_MAX_SLOTS },
+  { "slots", INF_UINT32 (InfLeaseTerms, slots), .max = INF_LEASE_MAX_SLOTS },
   { "memory-bytes", INF_UINT64 (InfLeaseTerms, memory_bytes) },
   { "price-ucredits", INF_UINT64 (InfLeaseTerms, price_ucredits), .max = G_MAXINT64 },
   { "step-us", INF_INT64 (InfLeaseTerms, advance_us), .min = INF_LEASE_MIN_ADVANCE_US,
@@ -191,6 +196,13 @@ gint64
 inf_lease_get_time_limit_us (const InfLease *lease)
 {
   return lease->terms.expires_unix_us - lease->terms.signed_unix_us - INF_LEASE_MARGIN_US;
+}
+
+/* Returns whether the first voucher covers the whole lease, so that its submitter may leave. */
+gboolean
+inf_lease_is_prepaid (const InfLease *lease)
+{
+  return lease->terms.advance_us >= inf_lease_get_time_limit_us (lease);
 }
 
 /* Returns the terms of @lease with another time limit. */

@@ -11,7 +11,7 @@
  * @number: rises with each paid lease of this submitter on this host; 0 for a free lease
  * @submitter: the node that pays
  * @host: the node that signs the lease and runs the job
- * @slots: the number of ranks
+ * @slots: the number of ranks; 0 for a standby lease, see grid/credits/inf-standby-lease.h
  * @memory_bytes: the memory limit for all ranks together
  * @price_ucredits: the rate per second, from inf_price_rate()
  * @advance_us: how far in advance the submitter pays
@@ -51,6 +51,7 @@ gboolean inf_lease_verify (const InfLease *lease, const InfPublicKey *host,
                            GError **error);
 
 gint64 inf_lease_get_time_limit_us (const InfLease *lease);
+gboolean inf_lease_is_prepaid (const InfLease *lease);
 InfLeaseTerms inf_lease_make_extended_terms (const InfLease *lease, gint64 time_limit_us);
 gboolean inf_lease_extend (InfLease *lease, const InfLease *extended, gint64 time_limit_us,
                            GError **error);

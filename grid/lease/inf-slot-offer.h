@@ -8,6 +8,7 @@
  * @slots: the number of slots wanted; 0 cancels the reservation
  * @known_share: the number of slots that the host last offered, or %G_MAXUINT32 if unknown; the
  *   host delays its reply while that number is unchanged
+ * @note: (nullable): as in #InfLeaseRequest. A standby has one reservation for each submitter
  *
  * A submitter's reservation of slots for a queued job.
  */
@@ -16,6 +17,7 @@ typedef struct
   guint64 ticket;
   guint32 slots;
   guint32 known_share;
+  GBytes *note;
 } InfSlotReservation;
 
 /**

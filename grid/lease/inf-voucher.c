@@ -38,7 +38,8 @@ check_statement (const InfRecordType *type, GBytes *bytes, const InfLease *lease
   else if (!inf_signed_is_from (type, bytes, is_from_host ? &terms->host : &terms->submitter))
     g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT, "%s is not signed by the lease's %s",
                  type->name, is_from_host ? "host" : "submitter");
-  else if (amount_ucredits != inf_price_cost (terms->price_ucredits, time_ms))
+  /* A standby lease repays expenses, which no time explains. */
+  else if (terms->slots > 0 && amount_ucredits != inf_price_cost (terms->price_ucredits, time_ms))
     g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
                  "%s of %" G_GUINT64_FORMAT " micro-credits for %" G_GUINT64_FORMAT
                  " ms does not match the lease's price",

@@ -220,8 +220,7 @@ inf_ops_withdraw_lease (InfOp *op, const char *prefix, InfCauseCode code, GError
   if (job->is_array)
     inf_host_admission_refuse_array (host->admission, &job->submitter, job->summary->job);
   else
-    inf_host_admission_refuse_job (host->admission,
-                                   inf_host_lease_get_terms (job->leases->pdata[0])->job_id);
+    inf_host_admission_refuse_job (host->admission, job->leases->pdata[0]);
   inf_lease_table_withdraw_async (host->leases, job->leases, code,
                                   inf_node_get_settings (op->node)->grace_s, inf_op_on_done, op);
   return is_first;

@@ -139,7 +139,7 @@ static char *
 make_id (InfHostLease *lease)
 {
   const char *array_id = inf_host_lease_get_array_id (lease);
-  const InfPeerId *submitter = inf_host_lease_get_submitter (lease);
+  const InfPeerId *submitter = &inf_host_lease_get_tenant (lease)->principal;
   guint8 id[INF_LEASE_ID_SIZE_BYTES];
 
   if (array_id)
@@ -163,7 +163,7 @@ add_job (InfHostedJobs *self, const char *id, InfHostLease *lease)
       *summary = (InfPastLease){
         .id = g_strdup (id),
         .job = g_strdup (array_id) ?: inf_base32_encode (terms->job_id, sizeof terms->job_id),
-        .submitter = inf_peer_id_to_text (inf_host_lease_get_submitter (lease)),
+        .submitter = inf_peer_id_to_text (&inf_host_lease_get_tenant (lease)->principal),
         .submitter_name = g_strdup (inf_host_lease_get_submitter_name (lease)),
         .job_name = g_strdup (inf_host_lease_get_job_name (lease)),
         .program = g_strdup (""),
@@ -175,7 +175,7 @@ add_job (InfHostedJobs *self, const char *id, InfHostLease *lease)
   *job = (InfHostedJob){
     .summary = summary,
     .leases = g_ptr_array_new_with_free_func (g_object_unref),
-    .submitter = *inf_host_lease_get_submitter (lease),
+    .submitter = inf_host_lease_get_tenant (lease)->principal,
     .is_array = array_id != NULL,
     .progress = -1,
     .jobs = self,

@@ -40,6 +40,7 @@ struct _InfCheckpointSender
 
   InfJobContext *context;
   InfLeaseFiles *files;
+  InfLeaseFollowers *followers;
   InfLeasePrepare *prepare;
   InfCheckpointSpaceFunc make_space;
   gpointer user_data;
@@ -71,9 +72,10 @@ struct _InfCheckpointSender
   InfCheckpointScan *latest_scan;
   InfCheckpointFiles *latest;
   InfCause *notice;
-  gint64 next_offer_us; /* G_MAXINT64 if the submitter is up to date */
+  gint64 next_offer_us; /* G_MAXINT64 if the latest follower is up to date */
   guint n_refusals;
-  guint receiver; /* the position in the participants of the node that is being asked */
+  guint receiver;        /* the position in the participants of the node that is being asked */
+  InfPeerId receiver_id; /* that node; a reader takes the submitter's position */
   gboolean is_replicated;
 };
 
@@ -91,6 +93,7 @@ inf_checkpoint_sender_finalize (GObject *object)
   g_clear_object (&self->cancellable);
   inf_copy_unref (self->copy);
   g_object_unref (self->files);
+  g_object_unref (self->followers);
   inf_job_context_unref (self->context);
   G_OBJECT_CLASS (inf_checkpoint_sender_parent_class)->finalize (object);
 }
@@ -174,7 +177,10 @@ on_offered (GObject *source, GAsyncResult *result, gpointer user_data)
     self->is_replicated = TRUE;
   else
     {
-      self->next_offer_us = G_MAXINT64;
+      gboolean is_latest = inf_peer_id_equal (&self->receiver_id,
+                                              inf_lease_followers_get_latest (self->followers));
+
+      self->next_offer_us = is_latest ? G_MAXINT64 : get_retry_time_us (0);
       self->n_refusals = 0;
       self->is_replicated = TRUE;
       become_idle (self);
@@ -184,7 +190,7 @@ on_offered (GObject *source, GAsyncResult *result, gpointer user_data)
   offer (self);
 }
 
-/* Asks the next node. The submitter is asked again later until it has the checkpoint. */
+/* Asks the next node. The latest follower is asked again later until it has the checkpoint. */
 static void
 offer (InfCheckpointSender *self)
 {
@@ -197,18 +203,21 @@ offer (InfCheckpointSender *self)
   memcpy (body.job_id, self->prepare->job_id, sizeof body.job_id);
   for (; !self->is_stopped && self->receiver < participants->len; self->receiver++)
     {
-      const InfParticipant *other = participants->pdata[self->receiver];
+      InfParticipant other = *(InfParticipant *)participants->pdata[self->receiver];
 
-      if (other->index == self->prepare->own_index
+      if (self->receiver == 0)
+        other.peer_id = *inf_lease_followers_get_latest (self->followers);
+      if (other.index == self->prepare->own_index
           || (self->receiver > 0 && (self->is_replicated || !self->latest)))
         continue;
-      if (!inf_participant_is_live (self->context, other))
+      if (!inf_participant_is_live (self->context, &other))
         continue;
       if (self->latest)
-        inf_store_pins_grant (self->latest->pins, &other->peer_id);
+        inf_store_pins_grant (self->latest->pins, &other.peer_id);
+      self->receiver_id = other.peer_id;
       g_object_unref (self->cancellable);
       self->cancellable = g_cancellable_new ();
-      inf_rpc_call_with_timeout_async (self->context->links, &other->peer_id,
+      inf_rpc_call_with_timeout_async (self->context->links, &other.peer_id,
                                        self->receiver == 0 ? &inf_method_checkpoint_submit
                                                            : &inf_method_checkpoint_replicate,
                                        &body, (guint)MIN (timeout_s * 1000, G_MAXINT32),
@@ -223,12 +232,19 @@ offer (InfCheckpointSender *self)
 static void
 on_peer_gone (InfGossip *gossip, const InfPeerId *peer_id, InfCheckpointSender *self)
 {
-  GPtrArray *participants = self->prepare->participants;
-
-  if (self->is_busy && self->receiver < participants->len
-      && inf_peer_id_equal (&((InfParticipant *)participants->pdata[self->receiver])->peer_id,
-                            peer_id))
+  if (self->is_busy && inf_peer_id_equal (&self->receiver_id, peer_id))
     g_cancellable_cancel (self->cancellable);
+}
+
+/* The delay limits the offers while both nodes follow. */
+static void
+on_follower_changed (InfLeaseFollowers *followers, InfCheckpointSender *self)
+{
+  if (!self->latest && !self->notice)
+    return;
+  self->n_refusals = 0;
+  self->next_offer_us = MIN (self->next_offer_us, get_retry_time_us (0));
+  schedule (self);
 }
 
 /* Copying */
@@ -480,12 +496,14 @@ wake (gpointer user_data)
  */
 InfCheckpointSender *
 inf_checkpoint_sender_start (InfJobContext *context, InfLeaseFiles *files,
-                             InfCheckpointSpaceFunc make_space, gpointer user_data)
+                             InfLeaseFollowers *followers, InfCheckpointSpaceFunc make_space,
+                             gpointer user_data)
 {
   InfCheckpointSender *self = g_object_new (INF_TYPE_CHECKPOINT_SENDER, NULL);
 
   self->context = inf_job_context_ref (context);
   self->files = g_object_ref (files);
+  self->followers = g_object_ref (followers);
   self->prepare = inf_lease_files_get_prepare (files);
   self->make_space = make_space;
   self->user_data = user_data;
@@ -496,6 +514,7 @@ inf_checkpoint_sender_start (InfJobContext *context, InfLeaseFiles *files,
   self->n_open_min = G_MAXUINT;
   g_signal_connect_object (context->gossip, "peer-dead", G_CALLBACK (on_peer_gone), self, 0);
   g_signal_connect_object (context->gossip, "peer-left", G_CALLBACK (on_peer_gone), self, 0);
+  g_signal_connect_object (followers, "latest-changed", G_CALLBACK (on_follower_changed), self, 0);
   schedule (self);
   return self;
 }

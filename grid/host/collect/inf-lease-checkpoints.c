@@ -24,6 +24,7 @@ struct _InfLeaseCheckpoints
 
   InfJobContext *context;
   InfLeaseFiles *files;
+  InfLeaseFollowers *followers;
   gboolean is_running;
   guint8 tail[MARKER_BYTES]; /* the end of the output so far */
   guint64 restored_bytes;    /* the size of a copy from before a restart */
@@ -53,6 +54,7 @@ inf_lease_checkpoints_finalize (GObject *object)
   g_clear_object (&self->grace);
   inf_checkpoint_files_free (self->replica);
   g_object_unref (self->files);
+  g_object_unref (self->followers);
   inf_job_context_unref (self->context);
   G_OBJECT_CLASS (inf_lease_checkpoints_parent_class)->finalize (object);
 }
@@ -71,12 +73,14 @@ inf_lease_checkpoints_init (InfLeaseCheckpoints *self)
 }
 
 InfLeaseCheckpoints *
-inf_lease_checkpoints_new (InfJobContext *context, InfLeaseFiles *files)
+inf_lease_checkpoints_new (InfJobContext *context, InfLeaseFiles *files,
+                           InfLeaseFollowers *followers)
 {
   InfLeaseCheckpoints *self = g_object_new (INF_TYPE_LEASE_CHECKPOINTS, NULL);
 
   self->context = inf_job_context_ref (context);
   self->files = g_object_ref (files);
+  self->followers = g_object_ref (followers);
   return self;
 }
 
@@ -125,7 +129,7 @@ inf_lease_checkpoints_start (InfLeaseCheckpoints *self)
 
   self->is_running = prepare->checkpoint_files[0] != NULL;
   if (self->is_running && prepare->own_index == INF_SANDBOX_FIRST_HOST_INDEX)
-    self->sender = inf_checkpoint_sender_start (self->context, self->files,
+    self->sender = inf_checkpoint_sender_start (self->context, self->files, self->followers,
                                                 inf_lease_checkpoints_make_space, self);
 }
 

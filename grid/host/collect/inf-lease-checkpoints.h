@@ -1,6 +1,7 @@
 #pragma once
 
 #include "discovery/rpc/inf-rpc.h"
+#include "grid/host/lease/inf-lease-followers.h"
 #include "grid/host/stage/inf-lease-files.h"
 
 #define INF_TYPE_LEASE_CHECKPOINTS (inf_lease_checkpoints_get_type ())
@@ -18,7 +19,8 @@ G_DECLARE_FINAL_TYPE (InfLeaseCheckpoints, inf_lease_checkpoints, INF, LEASE_CHE
  * owner's disk limit allows the lease to grow
  */
 
-InfLeaseCheckpoints *inf_lease_checkpoints_new (InfJobContext *context, InfLeaseFiles *files);
+InfLeaseCheckpoints *inf_lease_checkpoints_new (InfJobContext *context, InfLeaseFiles *files,
+                                                InfLeaseFollowers *followers);
 void inf_lease_checkpoints_restore (InfLeaseCheckpoints *checkpoints, gboolean is_interrupted);
 void inf_lease_checkpoints_start (InfLeaseCheckpoints *checkpoints);
 void inf_lease_checkpoints_stop (InfLeaseCheckpoints *checkpoints);

@@ -12,7 +12,7 @@ struct _InfLeaseCollector
   InfJobContext *context;
   InfLease *lease;
   InfLeaseFiles *files;
-  InfPeerId submitter;
+  InfLeaseFollowers *followers;
   InfStorePins *pins; /* the files of the last successful run, or NULL */
   InfCopy *copy;      /* (nullable) (unowned): the progress of the latest run */
   guint n_runs;       /* a submitter may repeat its request before the first run has ended */
@@ -31,14 +31,15 @@ typedef struct
 
 /* The arguments must outlive the result. */
 InfLeaseCollector *
-inf_lease_collector_new (InfJobContext *context, InfLease *lease, InfLeaseFiles *files)
+inf_lease_collector_new (InfJobContext *context, InfLease *lease, InfLeaseFiles *files,
+                         InfLeaseFollowers *followers)
 {
   InfLeaseCollector *self = g_new0 (InfLeaseCollector, 1);
 
   self->context = context;
   self->lease = lease;
   self->files = files;
-  inf_peer_id_of_key (&inf_lease_get_terms (lease)->submitter, &self->submitter);
+  self->followers = followers;
   return self;
 }
 
@@ -91,6 +92,19 @@ collect_in_thread (gpointer data, GError **error)
     inf_lease_dir_collect (dir, self->context->store, run->pins, run->copy, run->outputs, error);
 }
 
+/* Allows the payer and the current reader to download the files that were listed last. */
+void
+inf_lease_collector_grant (InfLeaseCollector *self)
+{
+  const InfPeerId *reader = inf_lease_followers_get_reader (self->followers);
+
+  if (!self->pins)
+    return;
+  inf_store_pins_grant (self->pins, &inf_lease_files_get_tenant (self->files)->payer);
+  if (reader)
+    inf_store_pins_grant (self->pins, reader);
+}
+
 static void
 on_collected (GObject *source, GAsyncResult *result, gpointer user_data)
 {
@@ -116,7 +130,7 @@ on_collected (GObject *source, GAsyncResult *result, gpointer user_data)
     }
   g_clear_pointer (&self->pins, inf_store_pins_free);
   self->pins = run->pins;
-  inf_store_pins_grant (self->pins, &self->submitter);
+  inf_lease_collector_grant (self);
   g_task_return_pointer (task, inf_lease_outputs_sign (outputs, self->context->keypair),
                          (GDestroyNotify)g_bytes_unref);
 }
@@ -181,9 +195,9 @@ cache_in_thread (gpointer data, GError **error)
     if (inf_store_stat (store, &g_array_index (ids, InfObjectId, i), &stored)
         && inf_store_is_untouched (store, &stored.id))
       g_array_append_vals (objects, &(InfObject){ stored.id, stored.size_bytes }, 1);
-  inf_file_cache_keep_worthwhile (self->context->file_cache, objects, &self->submitter,
-                                  inf_lease_files_get_prepare (self->files)->program_name,
-                                  G_MAXUINT64);
+  inf_file_cache_keep_worthwhile (
+      self->context->file_cache, objects, &inf_lease_files_get_tenant (self->files)->id,
+      inf_lease_files_get_prepare (self->files)->program_name, G_MAXUINT64);
   /* Only an object without other links can move into a tree of inputs. */
   inf_tree_remove (inf_lease_dir_get_job_path (inf_lease_files_get_dir (self->files)), NULL);
   for (guint i = 0; i < objects->len; i++)
@@ -237,9 +251,16 @@ inf_lease_collector_get_listed_us (InfLeaseCollector *self)
   return self->listed_us;
 }
 
-/* Returns: the monotonic time of the submitter's last download; 0 if there are no outputs yet */
+/* Returns: the monotonic time of a follower's last download; 0 if there are no outputs yet */
 gint64
 inf_lease_collector_get_served_us (InfLeaseCollector *self)
 {
-  return self->pins ? inf_files_get_served_us (self->context->files, &self->submitter) : 0;
+  const InfPeerId *payer = &inf_lease_files_get_tenant (self->files)->payer;
+  const InfPeerId *reader = inf_lease_followers_get_reader (self->followers);
+
+  if (!self->pins)
+    return 0;
+  gint64 payer_us = inf_files_get_served_us (self->context->files, payer);
+  gint64 reader_us = reader ? inf_files_get_served_us (self->context->files, reader) : 0;
+  return MAX (payer_us, reader_us);
 }

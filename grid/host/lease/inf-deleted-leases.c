@@ -55,20 +55,43 @@ inf_deleted_leases_add (InfDeletedLeases *self, const char *state_dir, const Inf
     g_message ("cannot save the list of deleted results: %s", error->message);
 }
 
-/* Returns: (transfer none) (nullable): the lease, if it belonged to @submitter */
-const InfDeletedLease *
-inf_deleted_leases_lookup (InfDeletedLeases *self, const guint8 *lease_id,
-                           const InfPeerId *submitter)
+static InfDeletedLease *
+find_lease (InfDeletedLeases *self, const guint8 *lease_id)
 {
   for (guint i = 0; i < self->leases->len; i++)
     {
-      const InfDeletedLease *lease = self->leases->pdata[i];
+      InfDeletedLease *lease = self->leases->pdata[i];
 
-      if (memcmp (lease->lease_id, lease_id, sizeof lease->lease_id) == 0
-          && inf_peer_id_equal (&lease->submitter, submitter))
+      if (memcmp (lease->lease_id, lease_id, sizeof lease->lease_id) == 0)
         return lease;
     }
   return NULL;
+}
+
+/* Returns: (transfer none) (nullable): the lease, if @caller is its payer or its reader */
+const InfDeletedLease *
+inf_deleted_leases_lookup (InfDeletedLeases *self, const guint8 *lease_id, const InfPeerId *caller)
+{
+  const InfDeletedLease *lease = find_lease (self, lease_id);
+
+  if (!lease)
+    return NULL;
+  gboolean is_reader = lease->has_reader && inf_peer_id_equal (&lease->reader, caller);
+  return is_reader || inf_peer_id_equal (&lease->submitter, caller) ? lease : NULL;
+}
+
+/* Replaces the reader of a lease. Returns %FALSE unless @payer had that lease. */
+gboolean
+inf_deleted_leases_admit (InfDeletedLeases *self, const guint8 *lease_id, const InfPeerId *payer,
+                          const InfPeerId *reader)
+{
+  InfDeletedLease *lease = find_lease (self, lease_id);
+
+  if (!lease || !inf_peer_id_equal (&lease->submitter, payer))
+    return FALSE;
+  lease->has_reader = TRUE;
+  lease->reader = *reader;
+  return TRUE;
 }
 
 /* Returns: (transfer full): why @lease has ended and was deleted, for an error reply */

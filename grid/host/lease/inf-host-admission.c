@@ -11,6 +11,8 @@
 typedef struct
 {
   guint8 id[INF_JOB_ID_SIZE_BYTES];
+  InfTenant tenant;
+  char *name; /* nullable */
   gint64 until_us;
 } StoppedJob;
 
@@ -32,47 +34,47 @@ struct _InfHostAdmission
   gboolean is_draining;
 };
 
-/* Returns whether the slots of @lease are unavailable to @submitter, or to everyone if it is NULL.
- * A submitter that must yield its own slots cannot preempt a lease. */
+/* Returns whether the slots of @lease are unavailable to @tenant_id, or to everyone if it is NULL.
+ * A tenant that must yield its own slots cannot preempt a lease. */
 static gboolean
-withholds_slots (InfHostAdmission *self, InfHostLease *lease, const InfPeerId *submitter)
+withholds_slots (InfHostAdmission *self, InfHostLease *lease, const InfPeerId *tenant_id)
 {
   return inf_host_lease_holds_slots (lease)
          && (!inf_host_lease_is_preemptible (lease)
-             || (submitter
-                 && inf_quotas_must_yield (self->leases->quotas, submitter,
+             || (tenant_id
+                 && inf_quotas_must_yield (self->leases->quotas, tenant_id,
                                            g_get_monotonic_time ())));
 }
 
 static guint
-count_slots_for (const InfPeerId *submitter, gpointer user_data)
+count_slots_for (const InfPeerId *tenant_id, gpointer user_data)
 {
   InfHostAdmission *self = user_data;
   const InfPeerId *own_id = inf_keypair_get_peer_id (self->context->keypair);
-  guint slots = inf_host_policy_count_slots (&self->policy, own_id, submitter);
+  guint slots = inf_host_policy_count_slots (&self->policy, own_id, tenant_id);
 
   for (guint i = 0; i < self->leases->all->len; i++)
-    if (withholds_slots (self, self->leases->all->pdata[i], submitter)
-        && !(submitter && inf_host_lease_is_submitter (self->leases->all->pdata[i], submitter)))
+    if (withholds_slots (self, self->leases->all->pdata[i], tenant_id)
+        && !(tenant_id && inf_host_lease_has_tenant (self->leases->all->pdata[i], tenant_id)))
       slots -= MIN (slots, inf_host_lease_get_terms (self->leases->all->pdata[i])->slots);
   return slots;
 }
 
-/* Returns: (transfer none) (nullable): the cards of @lease, if @submitter may take them
- * @submitter: (nullable): see withholds_slots() */
+/* Returns: (transfer none) (nullable): the cards of @lease, if @tenant_id may take them
+ * @tenant_id: (nullable): see withholds_slots() */
 static InfGpuClaim *
-get_preemptible_gpus (InfHostAdmission *self, InfHostLease *lease, const InfPeerId *submitter)
+get_preemptible_gpus (InfHostAdmission *self, InfHostLease *lease, const InfPeerId *tenant_id)
 {
   /* The program may have started since the lease became preemptible. */
-  if (withholds_slots (self, lease, submitter)
+  if (withholds_slots (self, lease, tenant_id)
       || inf_host_lease_get_state (lease) >= INF_HOST_LEASE_RUNNING)
     return NULL;
   return inf_lease_sandbox_get_gpus (inf_host_lease_get_parts (lease)->sandbox);
 }
 
-/* @submitter: (nullable): see withholds_slots() */
+/* @tenant_id: (nullable): see withholds_slots() */
 static InfHostState
-current_state (InfHostAdmission *self, const InfPeerId *submitter)
+current_state (InfHostAdmission *self, const InfPeerId *tenant_id)
 {
   InfHostState state = {
     .peer_id = *inf_keypair_get_peer_id (self->context->keypair),
@@ -85,7 +87,7 @@ current_state (InfHostAdmission *self, const InfPeerId *submitter)
   };
 
   for (guint i = 0; i < self->leases->all->len; i++)
-    if (withholds_slots (self, self->leases->all->pdata[i], submitter))
+    if (withholds_slots (self, self->leases->all->pdata[i], tenant_id))
       {
         const InfLeaseTerms *terms = inf_host_lease_get_terms (self->leases->all->pdata[i]);
         state.slots_used += terms->slots;
@@ -93,7 +95,7 @@ current_state (InfHostAdmission *self, const InfPeerId *submitter)
       }
   for (guint i = 0; i < self->leases->all->len; i++)
     {
-      InfGpuClaim *claim = get_preemptible_gpus (self, self->leases->all->pdata[i], submitter);
+      InfGpuClaim *claim = get_preemptible_gpus (self, self->leases->all->pdata[i], tenant_id);
 
       if (claim)
         inf_gpu_claim_mark_free (claim, &state.gpus);
@@ -103,14 +105,14 @@ current_state (InfHostAdmission *self, const InfPeerId *submitter)
 
 static InfLease *
 sign_lease (InfHostAdmission *self, const InfLeaseRequest *request, const InfHostState *state,
-            const InfPublicKey *submitter, GError **error)
+            const InfPublicKey *payer, const InfTenant *tenant, GError **error)
 {
   guint8 lease_id[INF_LEASE_ID_SIZE_BYTES];
   InfLeaseTerms terms;
 
   inf_owned_id_generate (&state->peer_id, lease_id);
   inf_host_policy_make_terms (&self->policy, state, request,
-                              inf_keypair_get_public_key (self->context->keypair), submitter,
+                              inf_keypair_get_public_key (self->context->keypair), payer, tenant,
                               lease_id, g_get_real_time (), &terms);
   if (terms.price_ucredits > 0
       && !inf_ledger_open_claim (self->context->ledger, &self->context->grid_id, &terms,
@@ -163,11 +165,11 @@ preempt_for (InfHostAdmission *self, const InfLeaseRequest *request)
     inf_host_lease_preempt (excess->pdata[i]);
 }
 
-/* Fails if the programs of @submitter have run unpaid for too long. */
+/* Fails if the programs of @tenant have run unpaid for too long. */
 gboolean
-inf_host_admission_check_pays (InfHostAdmission *self, const InfPeerId *submitter, GError **error)
+inf_host_admission_check_pays (InfHostAdmission *self, const InfTenant *tenant, GError **error)
 {
-  gint64 blocked_us = inf_quotas_get_blocked_us (self->leases->quotas, submitter,
+  gint64 blocked_us = inf_quotas_get_blocked_us (self->leases->quotas, &tenant->id,
                                                  INF_UNPAID_RUNNING, g_get_monotonic_time ());
 
   if (blocked_us != 0)
@@ -181,12 +183,32 @@ inf_host_admission_check_pays (InfHostAdmission *self, const InfPeerId *submitte
 /* Refuses a job that the owner has stopped for a while. Its retry would otherwise return at once.
  */
 void
-inf_host_admission_refuse_job (InfHostAdmission *self, const guint8 *job_id)
+inf_host_admission_refuse_job (InfHostAdmission *self, InfHostLease *lease)
 {
-  StoppedJob job = { .until_us = g_get_monotonic_time () + STOPPED_JOB_DELAY_US };
+  StoppedJob job = { .tenant = *inf_host_lease_get_tenant (lease),
+                     .name = g_strdup (inf_host_lease_get_job_name (lease)),
+                     .until_us = g_get_monotonic_time () + STOPPED_JOB_DELAY_US };
 
-  memcpy (job.id, job_id, sizeof job.id);
+  memcpy (job.id, inf_host_lease_get_terms (lease)->job_id, sizeof job.id);
   g_array_append_val (self->stopped_jobs, job);
+}
+
+static void
+stopped_job_clear (gpointer job)
+{
+  g_free (((StoppedJob *)job)->name);
+}
+
+/* A submitter and its standby run the same job under different ids. */
+static gboolean
+is_same_job (const StoppedJob *job, const InfTenant *tenant, const InfLeaseRequest *request)
+{
+  gboolean is_taken_over = inf_peer_id_equal (&job->tenant.principal, &tenant->principal)
+                           && !inf_peer_id_equal (&job->tenant.payer, &tenant->payer);
+
+  if (is_taken_over)
+    return job->name && g_strcmp0 (job->name, request->job_name) == 0;
+  return memcmp (job->id, request->job_id, sizeof job->id) == 0;
 }
 
 static char *
@@ -206,10 +228,11 @@ inf_host_admission_refuse_array (InfHostAdmission *self, const InfPeerId *submit
 }
 
 static gboolean
-check_not_stopped (InfHostAdmission *self, const InfPeerId *submitter,
-                   const InfLeaseRequest *request, GError **error)
+check_not_stopped (InfHostAdmission *self, const InfTenant *tenant, const InfLeaseRequest *request,
+                   GError **error)
 {
-  g_autofree char *array = request->array_id ? name_array (submitter, request->array_id) : NULL;
+  g_autofree char *array
+      = request->array_id ? name_array (&tenant->principal, request->array_id) : NULL;
 
   if (array && g_hash_table_contains (self->stopped_arrays, array))
     return inf_error_set (error, INF_ERROR_REFUSED, "lease refused: its owner stopped this array");
@@ -219,7 +242,7 @@ check_not_stopped (InfHostAdmission *self, const InfPeerId *submitter,
 
       if (g_get_monotonic_time () >= job->until_us)
         g_array_remove_index (self->stopped_jobs, i);
-      else if (memcmp (job->id, request->job_id, sizeof job->id) == 0)
+      else if (is_same_job (job, tenant, request))
         return inf_error_set (
             error, INF_ERROR_REFUSED,
             "lease refused: its owner stopped this job less than ten minutes ago");
@@ -227,14 +250,23 @@ check_not_stopped (InfHostAdmission *self, const InfPeerId *submitter,
   return TRUE;
 }
 
+static InfMembership *
+get_membership (InfHostAdmission *self)
+{
+  return inf_gossip_get_membership (self->context->gossip);
+}
+
 static void
 add_lease (InfHostAdmission *self, InfLease *lease, const InfLeaseRequest *request,
-           const InfPeerId *submitter)
+           const InfTenant *tenant)
 {
-  g_autoptr (InfPeerInfo) info = inf_gossip_lookup (self->context->gossip, submitter);
-  g_autofree char *shortened = inf_peer_id_to_short (submitter);
+  g_autoptr (InfPeerInfo) info = inf_gossip_lookup (self->context->gossip, &tenant->principal);
+  const InfMember *member = inf_membership_lookup (get_membership (self), &tenant->principal);
+  g_autofree char *shortened = inf_peer_id_to_short (&tenant->principal);
+  /* Gossip may not know a principal that is away. */
+  const char *known_name = member ? member->name : shortened;
   InfHostLease *held
-      = inf_host_lease_new (self->context, lease, submitter, info ? info->name : shortened,
+      = inf_host_lease_new (self->context, lease, tenant, info ? info->name : known_name,
                             request->array_id, request->job_name);
   const InfHostLeaseParts *parts = inf_host_lease_get_parts (held);
 
@@ -248,24 +280,23 @@ add_lease (InfHostAdmission *self, InfLease *lease, const InfLeaseRequest *reque
 }
 
 static void
-serve_request (InfHostAdmission *self, InfRpcCall *call)
+serve_request (InfHostAdmission *self, InfRpcCall *call, const InfTenant *tenant)
 {
-  InfHostState state = current_state (self, inf_rpc_get_peer_id (call));
+  InfHostState state = current_state (self, &tenant->id);
   InfLeaseRequest request = *(InfLeaseRequest *)inf_rpc_get_request (call);
   g_autoptr (GError) error = NULL;
 
-  state.slots_reserved = inf_host_reservations_count_ahead (self->reservations,
-                                                            inf_rpc_get_peer_id (call), &request);
+  state.slots_reserved
+      = inf_host_reservations_count_ahead (self->reservations, &tenant->id, &request);
   inf_host_policy_complete_request (&self->policy, &request);
-  if (!inf_host_admission_check_pays (self, inf_rpc_get_peer_id (call), &error)
-      || !check_not_stopped (self, inf_rpc_get_peer_id (call), &request, &error)
-      || !inf_host_policy_decide (&self->policy, &state, &request, inf_rpc_get_peer_id (call),
-                                  &error))
+  if (!inf_host_admission_check_pays (self, tenant, &error)
+      || !check_not_stopped (self, tenant, &request, &error)
+      || !inf_host_policy_decide (&self->policy, &state, &request, tenant, &error))
     {
       inf_rpc_return_error (call, error);
       return;
     }
-  if (!inf_lease_table_make_room (self->leases, inf_rpc_get_peer_id (call), self->policy.slots))
+  if (!inf_lease_table_make_room (self->leases, &tenant->id, self->policy.slots))
     {
       inf_rpc_return_new_error (
           call, INF_ERROR_BUSY,
@@ -273,7 +304,7 @@ serve_request (InfHostAdmission *self, InfRpcCall *call)
       return;
     }
   g_autoptr (InfLease) lease
-      = sign_lease (self, &request, &state, inf_rpc_get_public_key (call), &error);
+      = sign_lease (self, &request, &state, inf_rpc_get_public_key (call), tenant, &error);
   if (!lease)
     {
       inf_rpc_return_error (call, error);
@@ -283,8 +314,8 @@ serve_request (InfHostAdmission *self, InfRpcCall *call)
   preempt_for (self, &request);
   /* Allow only one lease per job, so end any earlier unused lease. The submitter's lease.release
    * for it may have been lost in a disconnect. */
-  inf_lease_table_release_unused (self->leases, inf_rpc_get_peer_id (call), request.job_id);
-  add_lease (self, lease, &request, inf_rpc_get_peer_id (call));
+  inf_lease_table_release_unused (self->leases, &tenant->payer, request.job_id);
+  add_lease (self, lease, &request, tenant);
   inf_rpc_return (call, &(InfLeaseData){ inf_lease_get_bytes (lease) });
 }
 
@@ -298,13 +329,13 @@ static void
 serve_extension (InfHostAdmission *self, InfRpcCall *call)
 {
   const InfLeaseExtension *extension = inf_rpc_get_request (call);
-  const InfPeerId *submitter = inf_rpc_get_peer_id (call);
   InfHostLease *lease = inf_lease_table_find_for (self->leases, call, extension->lease_id);
-  InfHostState state = current_state (self, submitter);
   g_autoptr (GError) error = NULL;
 
   if (!lease)
     return;
+  const InfTenant *tenant = inf_host_lease_get_tenant (lease);
+  InfHostState state = current_state (self, &tenant->id);
   InfLeaseRequest request = {
     .slots = inf_host_lease_get_terms (lease)->slots,
     .memory_bytes = inf_host_lease_get_terms (lease)->memory_bytes,
@@ -316,7 +347,7 @@ serve_extension (InfHostAdmission *self, InfRpcCall *call)
   if (!inf_host_lease_can_extend (lease))
     inf_error_set (&error, INF_ERROR_REFUSED, "the job is already ending on this host");
   else if (is_longer (lease, extension))
-    inf_host_policy_decide_extension (&self->policy, &state, &request, submitter, &error);
+    inf_host_policy_decide_extension (&self->policy, &state, &request, tenant, &error);
   if (error)
     {
       inf_rpc_return_error (call, error);
@@ -327,12 +358,12 @@ serve_extension (InfHostAdmission *self, InfRpcCall *call)
 }
 
 static void
-serve (InfHostAdmission *self, InfRpcCall *call)
+serve (InfHostAdmission *self, InfRpcCall *call, const InfTenant *tenant)
 {
   if (inf_rpc_get_method (call) == &inf_method_lease_extend)
     serve_extension (self, call);
   else
-    serve_request (self, call);
+    serve_request (self, call, tenant);
 }
 
 /* A lease request that waits for the submitter's balance. */
@@ -340,9 +371,10 @@ typedef struct
 {
   InfHostAdmission *admission;
   InfRpcCall *call;
+  InfTenant tenant;
 } Unchecked;
 
-static void check_balance (InfHostAdmission *self, InfRpcCall *call);
+static void check_balance (InfHostAdmission *self, InfRpcCall *call, const InfTenant *tenant);
 
 static void
 retry_balance_check (gpointer user_data)
@@ -352,26 +384,26 @@ retry_balance_check (gpointer user_data)
   if (g_cancellable_is_cancelled (inf_rpc_get_cancellable (unchecked->call)))
     inf_rpc_return_new_error (unchecked->call, INF_ERROR_CANCELLED, "the request was withdrawn");
   else
-    check_balance (unchecked->admission, unchecked->call);
+    check_balance (unchecked->admission, unchecked->call, &unchecked->tenant);
 }
 
 static void
-check_balance (InfHostAdmission *self, InfRpcCall *call)
+check_balance (InfHostAdmission *self, InfRpcCall *call, const InfTenant *tenant)
 {
-  const InfPeerId *submitter = inf_rpc_get_peer_id (call);
-  const Unchecked unchecked = { self, call };
-  InfHostState state = current_state (self, submitter);
+  const Unchecked unchecked = { self, call, *tenant };
+  InfHostState state = current_state (self, &tenant->id);
+  /* A standby that pays itself cannot be overdrawn by that. */
   guint64 price_ucredits
-      = inf_peer_id_equal (submitter, &state.peer_id) ? 0 : self->policy.price_ucredits;
+      = inf_peer_id_equal (&tenant->payer, &state.peer_id) ? 0 : self->policy.price_ucredits;
   InfBalanceVerdict verdict = INF_BALANCE_ACCEPTED;
   g_autoptr (GError) error = NULL;
 
   /* The policy refuses other submitters, whatever their balance. */
-  if (inf_host_policy_admits (&self->policy, &state, submitter))
-    verdict = inf_balance_checker_poll (self->context->balances, submitter, price_ucredits, TRUE,
-                                        &error);
+  if (inf_host_policy_admits (&self->policy, &state, tenant))
+    verdict = inf_balance_checker_poll (self->context->balances, &tenant->payer, price_ucredits,
+                                        TRUE, &error);
   if (verdict == INF_BALANCE_ACCEPTED)
-    serve (self, call);
+    serve (self, call, tenant);
   else if (verdict == INF_BALANCE_PENDING)
     inf_balance_checker_wait (self->context->balances, retry_balance_check,
                               g_memdup2 (&unchecked, sizeof unchecked));
@@ -379,10 +411,26 @@ check_balance (InfHostAdmission *self, InfRpcCall *call)
     inf_rpc_return_error (call, error);
 }
 
+/* Replies with an error if @note is not valid for the caller. */
+static gboolean
+identify (InfHostAdmission *self, InfRpcCall *call, GBytes *note, InfTenant *ret_tenant)
+{
+  g_autoptr (GError) error = NULL;
+
+  if (inf_tenant_identify (get_membership (self), inf_rpc_get_peer_id (call), note, ret_tenant,
+                           &error))
+    return TRUE;
+  inf_rpc_return_error (call, error);
+  return FALSE;
+}
+
 static void
 on_request (InfRpcCall *call, gpointer request, gpointer user_data)
 {
-  check_balance (user_data, call);
+  InfTenant tenant;
+
+  if (identify (user_data, call, ((InfLeaseRequest *)request)->note, &tenant))
+    check_balance (user_data, call, &tenant);
 }
 
 static void
@@ -393,7 +441,7 @@ on_extend (InfRpcCall *call, gpointer request, gpointer user_data)
   InfHostLease *lease = inf_lease_table_find_for (self->leases, call, extension->lease_id);
 
   if (lease && is_longer (lease, extension))
-    check_balance (self, call);
+    check_balance (self, call, inf_host_lease_get_tenant (lease));
   else if (lease)
     serve_extension (self, call);
 }
@@ -403,9 +451,13 @@ on_wait (InfRpcCall *call, gpointer request, gpointer user_data)
 {
   InfHostAdmission *self = user_data;
   InfHostState state = current_state (self, NULL);
-  gboolean is_admitted = inf_host_policy_admits (&self->policy, &state, inf_rpc_get_peer_id (call));
+  InfTenant tenant;
 
-  inf_host_reservations_serve (self->reservations, call, is_admitted ? self->policy.slots : 0);
+  if (!identify (self, call, ((InfSlotReservation *)request)->note, &tenant))
+    return;
+  gboolean is_admitted = inf_host_policy_admits (&self->policy, &state, &tenant);
+  inf_host_reservations_serve (self->reservations, call, &tenant,
+                               is_admitted ? self->policy.slots : 0);
 }
 
 static void
@@ -427,6 +479,7 @@ inf_host_admission_new (InfJobContext *context, InfLeaseTable *leases)
                             self->reservations);
   g_signal_connect (context->links, "link-down", G_CALLBACK (on_link_down), self);
   self->stopped_jobs = g_array_new (FALSE, FALSE, sizeof (StoppedJob));
+  g_array_set_clear_func (self->stopped_jobs, stopped_job_clear);
   self->stopped_arrays = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   inf_rpc_add_handler (context->links, &inf_method_lease_request, on_request, self, NULL);
   inf_rpc_add_handler (context->links, &inf_method_lease_extend, on_extend, self, NULL);

@@ -14,7 +14,7 @@ void inf_host_admission_set_machine (InfHostAdmission *admission, const char *ar
                                      const char *open_mpi_version, const char *const *offers,
                                      gboolean can_overlay, gboolean can_mount_inputs,
                                      const char *blocked_reason);
-void inf_host_admission_refuse_job (InfHostAdmission *admission, const guint8 *job_id);
+void inf_host_admission_refuse_job (InfHostAdmission *admission, InfHostLease *lease);
 void inf_host_admission_refuse_array (InfHostAdmission *admission, const InfPeerId *submitter,
                                       const char *array_id);
 void inf_host_admission_set_draining (InfHostAdmission *admission, gboolean is_draining);
@@ -23,5 +23,5 @@ InfGpuOffer inf_host_admission_get_gpus (InfHostAdmission *self);
 const InfHostPolicy *inf_host_admission_get_policy (InfHostAdmission *admission);
 gboolean inf_host_admission_can_mount_inputs (InfHostAdmission *admission);
 gboolean inf_host_admission_can_overlay (InfHostAdmission *admission);
-gboolean inf_host_admission_check_pays (InfHostAdmission *admission, const InfPeerId *submitter,
+gboolean inf_host_admission_check_pays (InfHostAdmission *admission, const InfTenant *tenant,
                                         GError **error);

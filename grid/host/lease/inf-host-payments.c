@@ -150,6 +150,9 @@ on_check_timer (gpointer user_data)
   /* If this node crashes, it bills the time that was recorded last. */
   if (update_claim (self, NULL) && self->n_checks++ % CHECKS_PER_PUBLICATION == 0)
     inf_pair_sync_publish (self->context->pair_sync, &self->payer);
+  /* A standby that pays itself cannot be overdrawn by that. */
+  if (inf_peer_id_equal (&self->payer, inf_keypair_get_peer_id (self->context->keypair)))
+    return G_SOURCE_CONTINUE;
   InfBalanceVerdict verdict = inf_balance_checker_poll (self->context->balances, &self->payer,
                                                         price_ucredits, FALSE, &error);
   if (verdict == INF_BALANCE_ACCEPTED)

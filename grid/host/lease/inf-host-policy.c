@@ -10,38 +10,45 @@
 /* Each check returns NULL, or the reason for refusing followed by a suggestion.
  * inf_host_policy_decide() adds the prefix "lease refused: ". */
 typedef char *(*Check) (const InfHostPolicy *policy, const InfHostState *state,
-                        const InfLeaseRequest *request, const InfPeerId *submitter);
+                        const InfLeaseRequest *request, const InfTenant *tenant);
 
 static char *
 check_hosting (const InfHostPolicy *policy, const InfHostState *state,
-               const InfLeaseRequest *request, const InfPeerId *submitter)
+               const InfLeaseRequest *request, const InfTenant *tenant)
 {
   if (policy->hosting)
     return NULL;
   return g_strdup ("the host is not accepting jobs; its owner can start sharing");
 }
 
+/* The jobs that this node starts as a standby are not its owner's, and neither are those that its
+ * standby starts here. */
 static gboolean
-is_paused_for (const InfHostPolicy *policy, const InfHostState *state, const InfPeerId *submitter)
+is_owner (const InfHostState *state, const InfTenant *tenant)
 {
-  return policy->paused_reason
-         && !(policy->admits_own_jobs && inf_peer_id_equal (submitter, &state->peer_id));
+  return inf_peer_id_equal (&tenant->id, &state->peer_id);
+}
+
+static gboolean
+is_paused_for (const InfHostPolicy *policy, const InfHostState *state, const InfTenant *tenant)
+{
+  return policy->paused_reason && !(policy->admits_own_jobs && is_owner (state, tenant));
 }
 
 static char *
 check_paused (const InfHostPolicy *policy, const InfHostState *state,
-              const InfLeaseRequest *request, const InfPeerId *submitter)
+              const InfLeaseRequest *request, const InfTenant *tenant)
 {
   if (state->is_draining)
     return g_strdup ("the host is about to leave the grid or restart; try other hosts");
-  if (is_paused_for (policy, state, submitter))
+  if (is_paused_for (policy, state, tenant))
     return g_strdup_printf ("%s; try again later or use other hosts", policy->paused_reason);
   return NULL;
 }
 
 static char *
 check_containment (const InfHostPolicy *policy, const InfHostState *state,
-                   const InfLeaseRequest *request, const InfPeerId *submitter)
+                   const InfLeaseRequest *request, const InfTenant *tenant)
 {
   if (!state->blocked_reason)
     return NULL;
@@ -51,21 +58,21 @@ check_containment (const InfHostPolicy *policy, const InfHostState *state,
 /**
  * inf_host_policy_admits:
  *
- * Returns: whether the owner accepts jobs from @submitter
+ * Returns: whether the owner accepts jobs from the principal of @tenant
  */
 gboolean
 inf_host_policy_admits (const InfHostPolicy *policy, const InfHostState *state,
-                        const InfPeerId *submitter)
+                        const InfTenant *tenant)
 {
-  return !policy->allowed_submitters || inf_peer_id_equal (submitter, &state->peer_id)
-         || g_hash_table_contains (policy->allowed_submitters, submitter);
+  return !policy->allowed_submitters || inf_peer_id_equal (&tenant->principal, &state->peer_id)
+         || g_hash_table_contains (policy->allowed_submitters, &tenant->principal);
 }
 
 static char *
 check_submitter (const InfHostPolicy *policy, const InfHostState *state,
-                 const InfLeaseRequest *request, const InfPeerId *submitter)
+                 const InfLeaseRequest *request, const InfTenant *tenant)
 {
-  if (inf_host_policy_admits (policy, state, submitter))
+  if (inf_host_policy_admits (policy, state, tenant))
     return NULL;
   return g_strdup ("the host accepts jobs only from listed submitters; ask its owner to add you");
 }
@@ -73,16 +80,16 @@ check_submitter (const InfHostPolicy *policy, const InfHostState *state,
 /* A job's hosts name it only by its id when they call each other. */
 static char *
 check_job_id (const InfHostPolicy *policy, const InfHostState *state,
-              const InfLeaseRequest *request, const InfPeerId *submitter)
+              const InfLeaseRequest *request, const InfTenant *tenant)
 {
-  if (inf_owned_id_belongs_to (request->job_id, submitter))
+  if (inf_owned_id_belongs_to (request->job_id, &tenant->payer))
     return NULL;
   return g_strdup ("the job's id belongs to another node; submit the job again");
 }
 
 static char *
 check_machine (const InfHostPolicy *policy, const InfHostState *state,
-               const InfLeaseRequest *request, const InfPeerId *submitter)
+               const InfLeaseRequest *request, const InfTenant *tenant)
 {
   if (request->arch && g_strcmp0 (state->arch, request->arch) != 0)
     return g_strdup_printf (
@@ -101,7 +108,7 @@ check_machine (const InfHostPolicy *policy, const InfHostState *state,
 
 static char *
 check_program (const InfHostPolicy *policy, const InfHostState *state,
-               const InfLeaseRequest *request, const InfPeerId *submitter)
+               const InfLeaseRequest *request, const InfTenant *tenant)
 {
   if (!request->program
       || (state->offers && g_strv_contains ((const char *const *)state->offers, request->program)))
@@ -113,7 +120,7 @@ check_program (const InfHostPolicy *policy, const InfHostState *state,
 
 static char *
 check_internet (const InfHostPolicy *policy, const InfHostState *state,
-                const InfLeaseRequest *request, const InfPeerId *submitter)
+                const InfLeaseRequest *request, const InfTenant *tenant)
 {
   const char *allowed = policy->internet ? policy->internet->names : "";
   g_autofree char *missing
@@ -132,9 +139,9 @@ check_internet (const InfHostPolicy *policy, const InfHostState *state,
 
 static char *
 check_rate (const InfHostPolicy *policy, const InfHostState *state, const InfLeaseRequest *request,
-            const InfPeerId *submitter)
+            const InfTenant *tenant)
 {
-  guint64 rate_ucredits = inf_host_policy_get_rate (policy, state, request, submitter);
+  guint64 rate_ucredits = inf_host_policy_get_rate (policy, state, request, tenant);
 
   if (rate_ucredits <= request->max_price_ucredits)
     return NULL;
@@ -146,7 +153,7 @@ check_rate (const InfHostPolicy *policy, const InfHostState *state, const InfLea
 
 static char *
 check_duration (const InfHostPolicy *policy, const InfHostState *state,
-                const InfLeaseRequest *request, const InfPeerId *submitter)
+                const InfLeaseRequest *request, const InfTenant *tenant)
 {
   if (policy->max_duration_us == 0 || request->duration_us <= policy->max_duration_us)
     return NULL;
@@ -158,7 +165,7 @@ check_duration (const InfHostPolicy *policy, const InfHostState *state,
 
 static char *
 check_slots (const InfHostPolicy *policy, const InfHostState *state, const InfLeaseRequest *request,
-             const InfPeerId *submitter)
+             const InfTenant *tenant)
 {
   if (request->slots <= policy->slots)
     return NULL;
@@ -168,7 +175,7 @@ check_slots (const InfHostPolicy *policy, const InfHostState *state, const InfLe
 
 static char *
 check_memory (const InfHostPolicy *policy, const InfHostState *state,
-              const InfLeaseRequest *request, const InfPeerId *submitter)
+              const InfLeaseRequest *request, const InfTenant *tenant)
 {
   if (request->memory_bytes == 0)
     return g_strdup ("the host has no memory available for jobs; try other hosts");
@@ -182,7 +189,7 @@ check_memory (const InfHostPolicy *policy, const InfHostState *state,
 
 static char *
 check_gpus (const InfHostPolicy *policy, const InfHostState *state, const InfLeaseRequest *request,
-            const InfPeerId *submitter)
+            const InfTenant *tenant)
 {
   guint n_suitable = inf_gpu_offer_count (&state->gpus, request->gpu_memory_bytes);
 
@@ -218,15 +225,15 @@ inf_host_policy_complete_request (const InfHostPolicy *policy, InfLeaseRequest *
 
 /**
  * inf_host_policy_count_slots:
- * @submitter: (nullable): %NULL for any node other than @host
+ * @tenant_id: (nullable): %NULL for any node other than @host
  *
- * Returns: how many slots may be leased in total after a request of @submitter
+ * Returns: how many slots may be leased in total after a request of that tenant
  */
 guint
 inf_host_policy_count_slots (const InfHostPolicy *policy, const InfPeerId *host,
-                             const InfPeerId *submitter)
+                             const InfPeerId *tenant_id)
 {
-  if (submitter && inf_peer_id_equal (submitter, host))
+  if (tenant_id && inf_peer_id_equal (tenant_id, host))
     return policy->slots;
   return policy->slots - MIN (policy->slots_withheld, policy->slots);
 }
@@ -234,18 +241,18 @@ inf_host_policy_count_slots (const InfHostPolicy *policy, const InfPeerId *host,
 /**
  * inf_host_policy_decide:
  * @request: already completed by inf_host_policy_complete_request()
- * @submitter: the sender, as authenticated by the link
+ * @tenant: from inf_tenant_identify()
  * @error: #INF_ERROR_REFUSED, with the first reason that applies, or else #INF_ERROR_BUSY
  *
  * Returns: whether to grant the lease
  */
 gboolean
 inf_host_policy_decide (const InfHostPolicy *policy, const InfHostState *state,
-                        const InfLeaseRequest *request, const InfPeerId *submitter, GError **error)
+                        const InfLeaseRequest *request, const InfTenant *tenant, GError **error)
 {
   for (guint i = 0; i < G_N_ELEMENTS (checks); i++)
     {
-      g_autofree char *reason = checks[i](policy, state, request, submitter);
+      g_autofree char *reason = checks[i](policy, state, request, tenant);
       if (reason)
         return inf_error_set (error, INF_ERROR_REFUSED, "lease refused: %s", reason);
     }
@@ -253,7 +260,7 @@ inf_host_policy_decide (const InfHostPolicy *policy, const InfHostState *state,
       || state->memory_used_bytes > policy->memory_bytes - request->memory_bytes)
     return inf_error_set (error, INF_ERROR_BUSY, "lease refused: the host is busy with other jobs");
   if (state->slots_used + state->slots_reserved + request->slots
-      > inf_host_policy_count_slots (policy, &state->peer_id, submitter))
+      > inf_host_policy_count_slots (policy, &state->peer_id, &tenant->id))
     return inf_error_set (error, INF_ERROR_BUSY,
                           "lease refused: the host is busy with its owner's programs");
   if (request->gpus > inf_gpu_offer_count_free (&state->gpus, request->gpu_memory_bytes))
@@ -270,24 +277,24 @@ inf_host_policy_decide (const InfHostPolicy *policy, const InfHostState *state,
  */
 gboolean
 inf_host_policy_decide_extension (const InfHostPolicy *policy, const InfHostState *state,
-                                  const InfLeaseRequest *request, const InfPeerId *submitter,
+                                  const InfLeaseRequest *request, const InfTenant *tenant,
                                   GError **error)
 {
   g_autofree char *limit = inf_quantity_format_limit ((guint64)policy->max_duration_us);
 
   if (!policy->hosting || state->is_draining)
     return inf_error_set (error, INF_ERROR_REFUSED, "the host is no longer accepting jobs");
-  if (!inf_host_policy_admits (policy, state, submitter))
+  if (!inf_host_policy_admits (policy, state, tenant))
     return inf_error_set (error, INF_ERROR_REFUSED,
                           "the host now accepts jobs only from listed submitters");
   if (policy->max_duration_us > 0 && request->duration_us > policy->max_duration_us)
     return inf_error_set (error, INF_ERROR_REFUSED,
                           "the host limits jobs to %s in total; its owner can raise that limit",
                           limit);
-  if (inf_host_policy_get_rate (policy, state, request, submitter) > request->max_price_ucredits)
+  if (inf_host_policy_get_rate (policy, state, request, tenant) > request->max_price_ucredits)
     return inf_error_set (error, INF_ERROR_REFUSED,
                           "the host has raised its price since the job started");
-  if (is_paused_for (policy, state, submitter))
+  if (is_paused_for (policy, state, tenant))
     return inf_error_set (error, INF_ERROR_REFUSED, "%s; try again later", policy->paused_reason);
   return TRUE;
 }
@@ -299,9 +306,9 @@ inf_host_policy_decide_extension (const InfHostPolicy *policy, const InfHostStat
  */
 guint64
 inf_host_policy_get_rate (const InfHostPolicy *policy, const InfHostState *state,
-                          const InfLeaseRequest *request, const InfPeerId *submitter)
+                          const InfLeaseRequest *request, const InfTenant *tenant)
 {
-  if (inf_peer_id_equal (submitter, &state->peer_id))
+  if (is_owner (state, tenant))
     return 0;
   guint64 rate_ucredits = inf_price_rate (policy->price_ucredits, request->slots, policy->slots,
                                           request->memory_bytes, policy->memory_bytes);
@@ -318,13 +325,12 @@ inf_host_policy_get_rate (const InfHostPolicy *policy, const InfHostState *state
 void
 inf_host_policy_make_terms (const InfHostPolicy *policy, const InfHostState *state,
                             const InfLeaseRequest *request, const InfPublicKey *host,
-                            const InfPublicKey *submitter,
+                            const InfPublicKey *payer, const InfTenant *tenant,
                             const guint8 lease_id[INF_LEASE_ID_SIZE_BYTES], gint64 now_unix_us,
                             InfLeaseTerms *ret_terms)
 {
-  InfPeerId submitter_id;
   InfLeaseTerms terms = {
-    .submitter = *submitter,
+    .submitter = *payer,
     .host = *host,
     .slots = request->slots,
     .memory_bytes = request->memory_bytes,
@@ -335,8 +341,7 @@ inf_host_policy_make_terms (const InfHostPolicy *policy, const InfHostState *sta
     .expires_unix_us = now_unix_us + request->duration_us + INF_LEASE_MARGIN_US,
   };
 
-  inf_peer_id_of_key (submitter, &submitter_id);
-  terms.price_ucredits = inf_host_policy_get_rate (policy, state, request, &submitter_id);
+  terms.price_ucredits = inf_host_policy_get_rate (policy, state, request, tenant);
   memcpy (terms.lease_id, lease_id, sizeof terms.lease_id);
   memcpy (terms.job_id, request->job_id, sizeof terms.job_id);
   *ret_terms = terms;

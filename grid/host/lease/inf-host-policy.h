@@ -2,6 +2,7 @@
 
 #include "common/inf-gpu-offer.h"
 #include "grid/host/lease/inf-pay-deadlines.h"
+#include "grid/host/lease/inf-tenant.h"
 #include "grid/lease/inf-lease.h"
 #include "libinfinity/views/host/inf-settings.h"
 #include "libinfinity/views/inf-network-use.h"
@@ -77,19 +78,19 @@ typedef struct
 
 void inf_host_policy_complete_request (const InfHostPolicy *policy, InfLeaseRequest *request);
 gboolean inf_host_policy_decide (const InfHostPolicy *policy, const InfHostState *state,
-                                 const InfLeaseRequest *request, const InfPeerId *submitter,
+                                 const InfLeaseRequest *request, const InfTenant *tenant,
                                  GError **error);
 gboolean inf_host_policy_decide_extension (const InfHostPolicy *policy, const InfHostState *state,
-                                           const InfLeaseRequest *request,
-                                           const InfPeerId *submitter, GError **error);
+                                           const InfLeaseRequest *request, const InfTenant *tenant,
+                                           GError **error);
 guint inf_host_policy_count_slots (const InfHostPolicy *policy, const InfPeerId *host,
-                                   const InfPeerId *submitter);
+                                   const InfPeerId *tenant_id);
 gboolean inf_host_policy_admits (const InfHostPolicy *policy, const InfHostState *state,
-                                 const InfPeerId *submitter);
+                                 const InfTenant *tenant);
 guint64 inf_host_policy_get_rate (const InfHostPolicy *policy, const InfHostState *state,
-                                  const InfLeaseRequest *request, const InfPeerId *submitter);
+                                  const InfLeaseRequest *request, const InfTenant *tenant);
 void inf_host_policy_make_terms (const InfHostPolicy *policy, const InfHostState *state,
                                  const InfLeaseRequest *request, const InfPublicKey *host,
-                                 const InfPublicKey *submitter,
+                                 const InfPublicKey *payer, const InfTenant *tenant,
                                  const guint8 lease_id[INF_LEASE_ID_SIZE_BYTES], gint64 now_unix_us,
                                  InfLeaseTerms *ret_terms);

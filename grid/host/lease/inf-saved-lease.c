@@ -72,6 +72,8 @@ static const InfField saved_fields[] = {
     .flags = INF_FIELD_OPTIONAL },
   { "lookups", INF_BYTES (InfSavedLease, lookups),
     .flags = INF_FIELD_OPTIONAL | INF_FIELD_NULLABLE },
+  { "has-standby", INF_BOOLEAN (InfSavedLease, has_standby), .flags = INF_FIELD_OPTIONAL },
+  { "principal", INF_FIXED_BYTES (InfSavedLease, principal), .flags = INF_FIELD_OPTIONAL },
 };
 static const InfRecordType saved_type
     = { "saved lease", INF_FIELDS (InfSavedLease, saved_fields), .max_size_bytes = MAX_SIZE_BYTES,

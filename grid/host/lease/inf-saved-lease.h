@@ -13,6 +13,7 @@
  * @fault: the other host whose failure led to @end_cause, if any
  * @is_end_confirmed: see #InfLeaseOutputs
  * @discarded: the files that were lost with the sandbox's temporary directory
+ * @has_standby: whether the payer is the standby of @principal; see #InfTenant
  * @lease: @lease_bytes, decoded
  * @prepare: @prepare_bytes, decoded
  * @is_interrupted: whether the host went down before the job had ended and its files were on disk
@@ -40,6 +41,8 @@ typedef struct
   char **discarded;
   InfResourceUse resources;
   GBytes *lookups; /* nullable */
+  gboolean has_standby;
+  InfPeerId principal;
 
   InfLease *lease;
   InfLeasePrepare *prepare;

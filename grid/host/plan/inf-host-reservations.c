@@ -25,7 +25,8 @@ struct _InfHostReservations
   char *holder_name;            /* in the last offers */
   gboolean is_holder_suspended; /* likewise */
   InfWaitlist *list;
-  GHashTable *calls;       /* InfPeerId → OpenCall; removal sends the reply */
+  GHashTable *calls;  /* InfPeerId → OpenCall; removal sends the reply */
+  GHashTable *payers; /* the id of each tenant that has waited → its payer, while connected */
   const InfPeerId *exempt; /* never waits behind others; or NULL */
   InfCountSlotsFunc count;
   gpointer user_data;
@@ -49,6 +50,7 @@ inf_host_reservations_new (InfLeaseTable *leases, InfCountSlotsFunc count, gpoin
   self->list = inf_waitlist_new (leases->quotas);
   self->calls
       = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, reply_to_open_call);
+  self->payers = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, g_free);
   self->count = count;
   self->user_data = user_data;
   return self;
@@ -61,6 +63,7 @@ inf_host_reservations_free (InfHostReservations *reservations)
     return;
   g_clear_handle_id (&reservations->timer, g_source_remove);
   g_hash_table_unref (reservations->calls);
+  g_hash_table_unref (reservations->payers);
   inf_waitlist_free (reservations->list);
   g_free (reservations->holder_name);
   g_free (reservations);
@@ -153,7 +156,8 @@ inf_host_reservations_offer (InfHostReservations *reservations)
       InfHostLease *lease = reservations->leases->all->pdata[i];
 
       inf_host_lease_set_contended (
-          lease, inf_waitlist_has_other (reservations->list, inf_host_lease_get_submitter (lease)));
+          lease,
+          inf_waitlist_has_other (reservations->list, &inf_host_lease_get_tenant (lease)->id));
     }
   g_hash_table_iter_init (&iter, reservations->calls);
   while (g_hash_table_iter_next (&iter, &submitter, &value))
@@ -177,13 +181,15 @@ inf_host_reservations_offer (InfHostReservations *reservations)
 
 /**
  * inf_host_reservations_serve:
- * @call: (transfer full): carries an #InfSlotReservation, which replaces the caller's previous one
+ * @call: (transfer full): carries an #InfSlotReservation, which replaces the previous one of
+ * @tenant
  * @max_slots: the most slots that the host would grant to the caller
  */
 void
-inf_host_reservations_serve (InfHostReservations *reservations, InfRpcCall *call, guint max_slots)
+inf_host_reservations_serve (InfHostReservations *reservations, InfRpcCall *call,
+                             const InfTenant *tenant, guint max_slots)
 {
-  const InfPeerId *submitter = inf_rpc_get_peer_id (call);
+  const InfPeerId *submitter = &tenant->id;
   gint64 now_us = g_get_monotonic_time ();
   const InfSlotReservation *reservation = inf_rpc_get_request (call);
   OpenCall *open = g_new0 (OpenCall, 1);
@@ -192,6 +198,8 @@ inf_host_reservations_serve (InfHostReservations *reservations, InfRpcCall *call
   open->offer.share = reservation->known_share;
   open->due_us = now_us + REPLY_WITHIN_US;
   g_hash_table_replace (reservations->calls, inf_peer_id_copy (submitter), open);
+  g_hash_table_replace (reservations->payers, inf_peer_id_copy (submitter),
+                        inf_peer_id_copy (&tenant->payer));
   inf_waitlist_put (reservations->list, submitter, reservation->ticket,
                     MIN (reservation->slots, max_slots), now_us);
   inf_host_reservations_offer (reservations);
@@ -200,12 +208,22 @@ inf_host_reservations_serve (InfHostReservations *reservations, InfRpcCall *call
 /**
  * inf_host_reservations_forget:
  *
- * Cancels the reservation of a submitter that has disconnected.
+ * Cancels the reservations of a node that has disconnected, including those as a standby.
  */
 void
-inf_host_reservations_forget (InfHostReservations *reservations, const InfPeerId *submitter)
+inf_host_reservations_forget (InfHostReservations *reservations, const InfPeerId *payer)
 {
-  g_hash_table_remove (reservations->calls, submitter);
-  inf_waitlist_put (reservations->list, submitter, 0, 0, g_get_monotonic_time ());
+  GHashTableIter iter;
+  gpointer submitter, its_payer;
+
+  g_hash_table_iter_init (&iter, reservations->payers);
+  while (g_hash_table_iter_next (&iter, &submitter, &its_payer))
+    {
+      if (!inf_peer_id_equal (its_payer, payer))
+        continue;
+      g_hash_table_remove (reservations->calls, submitter);
+      inf_waitlist_put (reservations->list, submitter, 0, 0, g_get_monotonic_time ());
+      g_hash_table_iter_remove (&iter);
+    }
   inf_host_reservations_offer (reservations);
 }

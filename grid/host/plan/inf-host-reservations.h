@@ -4,6 +4,7 @@
 #include "grid/host/inf-lease-table.h"
 #include "grid/lease/inf-lease-request.h"
 
+/* Here and on the waitlist, a submitter is identified by the id of its #InfTenant. */
 typedef struct _InfHostReservations InfHostReservations;
 
 /**
@@ -23,8 +24,8 @@ guint inf_host_reservations_count_ahead (InfHostReservations *reservations,
                                          const InfLeaseRequest *request);
 
 void inf_host_reservations_serve (InfHostReservations *reservations, InfRpcCall *call,
-                                  guint max_slots);
-void inf_host_reservations_forget (InfHostReservations *reservations, const InfPeerId *submitter);
+                                  const InfTenant *tenant, guint max_slots);
+void inf_host_reservations_forget (InfHostReservations *reservations, const InfPeerId *payer);
 void inf_host_reservations_set_exempt (InfHostReservations *reservations,
                                        const InfPeerId *submitter);
 void inf_host_reservations_offer (InfHostReservations *reservations);

@@ -190,10 +190,10 @@ estimate_hidden_bytes (InfDiskWatch *self, const Watched *watched)
   return (guint64)MAX (growth_bytes, 0);
 }
 
-/* Returns the usage of @submitter, or of everyone if it is NULL. Leases that have already exceeded
+/* Returns the usage of one tenant, or of everyone if @tenant_id is NULL. Leases that have exceeded
  * the limit are left out, so that no second job is stopped because of them. */
 static guint64
-count_job_bytes (InfDiskWatch *self, const InfPeerId *submitter)
+count_job_bytes (InfDiskWatch *self, const InfPeerId *tenant_id)
 {
   guint64 size_bytes = 0, hidden_bytes = 0, mounted_bytes = 0;
 
@@ -202,7 +202,7 @@ count_job_bytes (InfDiskWatch *self, const InfPeerId *submitter)
       const Watched *watched = self->watched->pdata[i];
 
       if (inf_host_lease_is_over_disk_limit (watched->lease)
-          || (submitter && !inf_host_lease_is_submitter (watched->lease, submitter)))
+          || (tenant_id && !inf_host_lease_has_tenant (watched->lease, tenant_id)))
         continue;
       guint64 estimate_bytes = estimate_hidden_bytes (self, watched);
       size_bytes += inf_host_lease_get_disk_bytes (watched->lease);
@@ -210,7 +210,7 @@ count_job_bytes (InfDiskWatch *self, const InfPeerId *submitter)
       mounted_bytes = MAX (mounted_bytes, inf_host_lease_get_mounted_bytes (watched->lease));
     }
   /* The cache's size includes mounted inputs, but their submitter is responsible for them. */
-  return size_bytes + hidden_bytes + (submitter ? mounted_bytes : 0);
+  return size_bytes + hidden_bytes + (tenant_id ? mounted_bytes : 0);
 }
 
 /* Returns the largest job of the submitter that uses the most space, or NULL. A finished job
@@ -225,7 +225,7 @@ find_largest (InfDiskWatch *self, guint64 limit_bytes)
     {
       const Watched *watched = self->watched->pdata[i];
       InfHostLease *lease = watched->lease;
-      guint64 total_bytes = count_job_bytes (self, inf_host_lease_get_submitter (lease));
+      guint64 total_bytes = count_job_bytes (self, &inf_host_lease_get_tenant (lease)->id);
       guint64 own_bytes
           = inf_host_lease_get_disk_bytes (lease) + estimate_hidden_bytes (self, watched);
 
@@ -266,7 +266,7 @@ note_fitting (InfDiskWatch *self)
 static void
 enforce_limit (InfDiskWatch *self)
 {
-  guint64 limit_bytes = inf_host_disk_get_limit (self->disk),
+  guint64 limit_bytes = inf_host_disk_get_job_limit (self->disk),
           job_bytes = count_job_bytes (self, NULL);
   guint64 total_bytes = job_bytes + inf_file_cache_get_used_bytes (self->cache);
 
@@ -385,7 +385,7 @@ on_tick (gpointer user_data)
   guint64 total_bytes = count_job_bytes (self, NULL) + inf_file_cache_get_used_bytes (self->cache);
   if (self->used_bytes > self->least_used_bytes
       && total_bytes + (guint64)(self->used_bytes - self->least_used_bytes)
-             > inf_host_disk_get_limit (self->disk))
+             > inf_host_disk_get_job_limit (self->disk))
     request_scans (self);
   for (guint i = 0; i < self->watched->len; i++)
     {

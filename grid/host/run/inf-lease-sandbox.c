@@ -381,6 +381,8 @@ inf_lease_sandbox_create (InfLeaseSandbox *self, GError **error)
                                        prepare->participants, sandbox, error);
   if (!self->net_member)
     return NULL;
+  inf_job_net_member_allow_access (self->net_member,
+                                   &inf_lease_files_get_tenant (self->files)->principal);
   if (is_direct)
     {
       self->direct = inf_direct_sockets_new (
@@ -567,13 +569,6 @@ make_pipes (int pipes[3][2], GError **error)
   return TRUE;
 }
 
-/* A submitter whose first voucher covers the whole lease may leave. */
-static gboolean
-needs_submitter (InfLeaseSandbox *self)
-{
-  return inf_lease_get_terms (self->lease)->advance_us < inf_lease_get_time_limit_us (self->lease);
-}
-
 /* A held link survives an outage. Once it has closed, the submitter sends no more vouchers. */
 static void
 on_link_down (InfLinks *links, const InfPeerId *peer_id, InfLeaseSandbox *self)
@@ -581,7 +576,7 @@ on_link_down (InfLinks *links, const InfPeerId *peer_id, InfLeaseSandbox *self)
   const InfParticipant *submitter
       = inf_lease_files_get_prepare (self->files)->participants->pdata[0];
 
-  if (self->holds && self->spool && needs_submitter (self)
+  if (self->holds && self->spool && !inf_lease_is_prepaid (self->lease)
       && inf_peer_id_equal (peer_id, &submitter->peer_id))
     g_signal_emit_by_name (self, "ended", &(InfCause){ INF_CAUSE_SUBMITTER_LOST }, NULL);
 }
@@ -602,7 +597,7 @@ hold_links (InfLeaseSandbox *self)
       if (inf_lease_files_get_prepare (self->files)->own_index == INF_SANDBOX_FIRST_HOST_INDEX
           && other->index > INF_SANDBOX_FIRST_HOST_INDEX)
         timeout_us += G_TIME_SPAN_MINUTE;
-      if (other->index == INF_SANDBOX_SUBMITTER_INDEX && !needs_submitter (self))
+      if (other->index == INF_SANDBOX_SUBMITTER_INDEX && inf_lease_is_prepaid (self->lease))
         continue;
       self->holds = g_slist_prepend (
           self->holds, inf_links_hold (self->context->links, &other->peer_id, timeout_us));

@@ -16,7 +16,8 @@ struct _InfHostDisk
 
   InfJobContext *context;
   GPtrArray *leases;
-  guint64 limit_bytes;
+  guint64 limit_bytes; /* 0 until it is set */
+  guint64 held_bytes;
   gboolean is_trimming;    /* a thread is evicting software */
   guint64 trim_bytes;      /* the space that it leaves for the software */
   guint64 untrimmed_bytes; /* the size of the software before that */
@@ -72,7 +73,7 @@ inf_host_disk_set_limit (InfHostDisk *self, guint64 limit_bytes)
                           ? limit_bytes
                           : inf_settings_get_default_disk_bytes (
                               has_size ? (guint64)disk.f_blocks * disk.f_frsize : G_MAXINT64);
-  inf_file_cache_set_limit (self->context->file_cache, self->limit_bytes);
+  inf_file_cache_set_limit (self->context->file_cache, inf_host_disk_get_job_limit (self));
   if (previous_bytes > 0 && self->limit_bytes >= previous_bytes)
     return;
   self->trimmed_us = 0;
@@ -83,6 +84,36 @@ guint64
 inf_host_disk_get_limit (InfHostDisk *self)
 {
   return self->limit_bytes;
+}
+
+/**
+ * inf_host_disk_set_held_bytes:
+ * @size_bytes: the space of the copies that this node holds as a standby
+ *
+ * The caches shrink to make room. Jobs are stopped if that is not enough, so a copy should grow by
+ * no more than inf_host_disk_get_software_space().
+ */
+void
+inf_host_disk_set_held_bytes (InfHostDisk *self, guint64 size_bytes)
+{
+  gboolean has_grown = size_bytes > self->held_bytes;
+
+  self->held_bytes = size_bytes;
+  if (self->limit_bytes == 0)
+    return;
+  inf_file_cache_set_limit (self->context->file_cache, inf_host_disk_get_job_limit (self));
+  guint64 space_bytes = inf_host_disk_get_software_space (G_OBJECT (self));
+  if (!has_grown || inf_file_cache_get_used_bytes (self->context->file_cache) <= space_bytes)
+    return;
+  self->trimmed_us = 0;
+  inf_host_disk_trim_software (self, space_bytes);
+}
+
+/* Returns the part of the limit that is left for the leases and the caches. */
+guint64
+inf_host_disk_get_job_limit (InfHostDisk *self)
+{
+  return self->limit_bytes - MIN (self->held_bytes, self->limit_bytes);
 }
 
 static guint64
@@ -100,7 +131,7 @@ is_reclaimable (InfHostLease *lease, InfHostLease *requester)
 {
   gboolean is_spared
       = requester && inf_host_lease_holds_slots (lease)
-        && inf_host_lease_is_submitter (lease, inf_host_lease_get_submitter (requester));
+        && inf_host_lease_has_tenant (lease, &inf_host_lease_get_tenant (requester)->id);
 
   /* A preemptible lease in the running state has just produced its outputs. */
   return !is_spared && inf_host_lease_is_preemptible (lease)
@@ -131,7 +162,7 @@ inf_host_disk_count_submitters (InfHostDisk *self, const InfPeerId *newcomer)
   for (guint i = 0; i < self->leases->len; i++)
     if (inf_host_lease_get_state (self->leases->pdata[i]) != INF_HOST_LEASE_CLOSED)
       g_hash_table_add (submitters,
-                        (gpointer)inf_host_lease_get_submitter (self->leases->pdata[i]));
+                        (gpointer)&inf_host_lease_get_tenant (self->leases->pdata[i])->id);
   return MAX (g_hash_table_size (submitters), 1);
 }
 
@@ -150,7 +181,7 @@ count_result_bytes (const GPtrArray *leases, const InfPeerId *submitter)
   guint64 size_bytes = 0;
 
   for (guint i = 0; i < leases->len; i++)
-    if (inf_host_lease_is_submitter (leases->pdata[i], submitter)
+    if (inf_host_lease_has_tenant (leases->pdata[i], submitter)
         && has_recent_result (leases->pdata[i]))
       size_bytes += inf_host_lease_get_disk_bytes (leases->pdata[i]);
   return size_bytes;
@@ -173,7 +204,7 @@ list_reclaimable (InfHostDisk *self, InfHostLease *requester, guint64 capacity_b
   for (guint i = 0; i < candidates->len; i++)
     {
       InfHostLease *lease = candidates->pdata[i];
-      const InfPeerId *submitter = inf_host_lease_get_submitter (lease);
+      const InfPeerId *submitter = &inf_host_lease_get_tenant (lease)->id;
       guint64 kept_bytes
           = count_result_bytes (self->leases, submitter) - count_result_bytes (chosen, submitter);
 
@@ -206,7 +237,7 @@ reclaim (InfHostDisk *self, InfHostLease *requester, guint64 capacity_bytes)
 gboolean
 inf_host_disk_reclaim (InfHostDisk *self, InfHostLease *requester)
 {
-  return reclaim (self, requester, self->limit_bytes);
+  return reclaim (self, requester, inf_host_disk_get_job_limit (self));
 }
 
 /* Like inf_host_disk_reclaim(), for a disk that is full before the limit is reached. The shares are
@@ -216,19 +247,22 @@ inf_host_disk_shrink (InfHostDisk *self)
 {
   guint64 used_bytes = count_disk_bytes (self);
 
-  return used_bytes > 0 && reclaim (self, NULL, MIN (used_bytes - 1, self->limit_bytes));
+  return used_bytes > 0
+         && reclaim (self, NULL, MIN (used_bytes - 1, inf_host_disk_get_job_limit (self)));
 }
 
 /* Returns the space that @requester would have after all possible inf_host_disk_reclaim() calls. */
 static guint64
 count_attainable_bytes (InfHostDisk *self, InfHostLease *requester)
 {
-  g_autoptr (GPtrArray) leases = list_reclaimable (self, requester, self->limit_bytes);
+  g_autoptr (GPtrArray) leases
+      = list_reclaimable (self, requester, inf_host_disk_get_job_limit (self));
+  guint64 limit_bytes = inf_host_disk_get_job_limit (self);
   guint64 used_bytes = count_disk_bytes (self);
 
   for (guint i = 0; i < leases->len; i++)
     used_bytes -= inf_host_lease_get_disk_bytes (leases->pdata[i]);
-  return self->limit_bytes - MIN (used_bytes, self->limit_bytes);
+  return limit_bytes - MIN (used_bytes, limit_bytes);
 }
 
 /* Checks the disk limit before @lease downloads its files or copies a checkpoint. Output files that
@@ -238,7 +272,7 @@ gboolean
 inf_host_disk_make_space (InfHostDisk *self, InfHostLease *lease, guint64 needed_bytes,
                           GError **error)
 {
-  guint64 limit_bytes = self->limit_bytes;
+  guint64 limit_bytes = inf_host_disk_get_job_limit (self);
   guint64 software_bytes = inf_host_lease_get_state (lease) < INF_HOST_LEASE_RUNNING
                                ? MIN (SOFTWARE_SPACE_BYTES, limit_bytes / 2)
                                : 0;
@@ -265,7 +299,7 @@ guint64
 inf_host_disk_get_software_space (GObject *disk)
 {
   InfHostDisk *self = INF_HOST_DISK (disk);
-  guint64 limit_bytes = self->limit_bytes;
+  guint64 limit_bytes = inf_host_disk_get_job_limit (self);
 
   return limit_bytes - MIN (count_disk_bytes (self), limit_bytes);
 }

@@ -39,7 +39,7 @@ struct _InfLeaseFiles
   GObject parent;
 
   InfJobContext *context;
-  InfPeerId submitter;
+  InfTenant tenant;
   InfMeterHost *meter;
   InfLeasePrepare *prepare;
   GBytes *request; /* @prepare as it arrived, or NULL */
@@ -112,12 +112,12 @@ inf_lease_files_init (InfLeaseFiles *self)
 
 /* Staging extends the deadlines of @meter, which must exist until staging has ended. */
 InfLeaseFiles *
-inf_lease_files_new (InfJobContext *context, const InfPeerId *submitter, InfMeterHost *meter)
+inf_lease_files_new (InfJobContext *context, const InfTenant *tenant, InfMeterHost *meter)
 {
   InfLeaseFiles *self = g_object_new (INF_TYPE_LEASE_FILES, NULL);
 
   self->context = inf_job_context_ref (context);
-  self->submitter = *submitter;
+  self->tenant = *tenant;
   self->meter = meter;
   return self;
 }
@@ -292,7 +292,7 @@ restore_cache (InfLeaseFiles *self, InfCopy *copy, GError **error)
                                  .object = prepare->program,
                                  .mtime_unix_ns = prepare->program_mtime_unix_ns };
   g_autoptr (GArray) hosts = list_hosts (prepare);
-  const InfKeptCacheJob job = { .submitter = &self->submitter,
+  const InfKeptCacheJob job = { .submitter = &self->tenant.id,
                                 .project = prepare->working_dir,
                                 .hosts = hosts,
                                 .software = self->manifest,
@@ -315,7 +315,7 @@ fill (gpointer data, InfCopy *copy, GError **error)
   if (!restore_cache (self, copy, error))
     return FALSE;
   inf_file_cache_keep_worthwhile (
-      self->context->file_cache, plan->kept, &self->submitter, self->prepare->program_name,
+      self->context->file_cache, plan->kept, &self->tenant.id, self->prepare->program_name,
       plan->space_bytes - MIN (get_pack_bytes (self), plan->space_bytes));
   /* From now on, the cache counts these files. */
   if (inf_cached_inputs_fills_tree (self->inputs))
@@ -345,7 +345,7 @@ find_input (InfLeaseFiles *self, const InfObject *object, InfCopy *copy)
 {
   InfStore *store = self->context->store;
 
-  if (inf_file_cache_holds (self->context->file_cache, object, &self->submitter, self->plan.pins))
+  if (inf_file_cache_holds (self->context->file_cache, object, &self->tenant.id, self->plan.pins))
     return inf_store_is_untouched (store, &object->id)
            || inf_store_check (store, &object->id, copy, NULL);
   return self->inputs && inf_cached_inputs_recover (self->inputs, object, self->plan.pins, copy);
@@ -376,7 +376,7 @@ open_inputs (InfLeaseFiles *self, InfCopy *copy, GError **error)
   if (!wanted)
     return FALSE;
   self->inputs
-      = inf_file_cache_open_inputs (self->context->file_cache, wanted, &self->submitter,
+      = inf_file_cache_open_inputs (self->context->file_cache, wanted, &self->tenant.id,
                                     prepare->working_dir, self->limits.mounts_inputs, copy);
   plan->disk_bytes = inf_cached_inputs_get_missing_bytes (self->inputs);
   if (inf_object_is_known (&prepare->list))
@@ -418,10 +418,11 @@ plan_small_inputs (InfLeaseFiles *self)
       g_array_append_val (missing, i);
   guint64 content_bytes = inf_pack_count_content (tree, missing);
   guint64 pack_bytes = inf_pack_get_largest_size (tree, missing);
-  /* Packs must not make a job fail that fits without them. This node's own jobs need none. */
+  /* Packs must not make a job fail that fits without them. Files from this node need none. */
   gboolean uses_packs
       = content_bytes >= INF_PACK_MIN_INPUT_BYTES && pack_bytes <= self->plan.space_bytes / 2
-        && !inf_peer_id_equal (&self->submitter, inf_keypair_get_peer_id (self->context->keypair))
+        && !inf_peer_id_equal (&self->tenant.payer,
+                               inf_keypair_get_peer_id (self->context->keypair))
         && inf_store_has_space (store, 0, self->plan.disk_bytes + 2 * content_bytes, NULL)
         && make_space (self, get_unreserved_bytes (self) + pack_bytes, NULL);
   for (guint i = 0; i < missing->len; i++)
@@ -552,7 +553,7 @@ open_software (gpointer data, InfCopy *copy, GError **error)
 {
   InfLeaseFiles *self = data;
   InfFileCache *cache = self->context->file_cache;
-  const InfPeerId *submitter = &self->submitter;
+  const InfPeerId *submitter = &self->tenant.id;
   const InfObject *object = &self->prepare->manifest;
 
   if (!inf_object_is_known (object) || self->software)
@@ -611,7 +612,7 @@ stop_waiting (InfLeaseFiles *self)
 static void
 on_leader_step_ended (InfLeaseFiles *leader, InfLeaseFiles *self)
 {
-  if (!inf_lease_files_is_leading (leader, &self->submitter, self->prepare))
+  if (!inf_lease_files_is_leading (leader, &self->tenant, self->prepare))
     stop_waiting (self);
 }
 
@@ -636,7 +637,7 @@ list_other_hosts (InfLeaseFiles *self)
       const InfParticipant *other = all->pdata[(self->prepare->own_index + i) % all->len];
       g_autoptr (InfPeerInfo) info = inf_gossip_lookup (self->context->gossip, &other->peer_id);
 
-      if (info && !info->is_self && !inf_peer_id_equal (&info->id, &self->submitter))
+      if (info && !info->is_self && !inf_peer_id_equal (&info->id, &self->tenant.payer))
         g_ptr_array_add (hosts, inf_peer_id_copy (&info->id));
     }
   return hosts;
@@ -672,7 +673,7 @@ inf_lease_files_stage_async (InfLeaseFiles *self, const InfSoftwareLimits *limit
   self->began_us = g_get_monotonic_time ();
   self->needs_software = TRUE;
   self->download = inf_tree_download_new (self->context->files, self->context->store,
-                                          &self->submitter, &swarm, self);
+                                          &self->tenant.payer, &swarm, self);
   if (g_set_object (&self->leader, leader))
     g_signal_connect (leader, "step-ended", G_CALLBACK (on_leader_step_ended), self);
   else
@@ -838,16 +839,22 @@ inf_lease_files_is_staged (InfLeaseFiles *self)
 /* Returns: whether @self is updating the tree of the project that @prepare needs, or will. Or else
  *   whether it is getting the same software, and is not waiting for another lease itself */
 gboolean
-inf_lease_files_is_leading (InfLeaseFiles *self, const InfPeerId *submitter,
+inf_lease_files_is_leading (InfLeaseFiles *self, const InfTenant *tenant,
                             const InfLeasePrepare *prepare)
 {
-  if (!self->task || !inf_peer_id_equal (&self->submitter, submitter))
+  if (!self->task || !inf_peer_id_equal (&self->tenant.id, &tenant->id))
     return FALSE;
   if (self->limits.mounts_inputs && prepare->mounts_inputs
       && g_str_equal (self->prepare->working_dir, prepare->working_dir))
     return TRUE;
   return self->needs_software && !self->leader && inf_object_is_known (&prepare->manifest)
          && inf_object_equal (&self->prepare->manifest, &prepare->manifest);
+}
+
+const InfTenant *
+inf_lease_files_get_tenant (InfLeaseFiles *self)
+{
+  return &self->tenant;
 }
 
 gboolean

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "grid/host/lease/inf-meter-host.h"
+#include "grid/host/lease/inf-tenant.h"
 #include "grid/host/stage/inf-lease-dir.h"
 #include "grid/inf-job-context.h"
 #include "grid/lease/inf-lease-control.h"
@@ -48,7 +49,7 @@ typedef enum
   INF_LEASE_SUCCEEDED,
 } InfLeaseOutcome;
 
-InfLeaseFiles *inf_lease_files_new (InfJobContext *context, const InfPeerId *submitter,
+InfLeaseFiles *inf_lease_files_new (InfJobContext *context, const InfTenant *tenant,
                                     InfMeterHost *meter);
 
 gboolean inf_lease_files_open (InfLeaseFiles *files, InfLeasePrepare *prepare, GError **error);
@@ -67,11 +68,12 @@ void inf_lease_files_release_packs (InfLeaseFiles *files);
 void inf_lease_files_end_cache (InfLeaseFiles *self, InfLeaseOutcome outcome);
 void inf_lease_files_release_software (InfLeaseFiles *files);
 
+const InfTenant *inf_lease_files_get_tenant (InfLeaseFiles *files);
 InfLeasePrepare *inf_lease_files_get_prepare (InfLeaseFiles *files);
 GBytes *inf_lease_files_get_request (InfLeaseFiles *files);
 InfLeaseDir *inf_lease_files_get_dir (InfLeaseFiles *files);
 gboolean inf_lease_files_is_staged (InfLeaseFiles *files);
-gboolean inf_lease_files_is_leading (InfLeaseFiles *files, const InfPeerId *submitter,
+gboolean inf_lease_files_is_leading (InfLeaseFiles *files, const InfTenant *tenant,
                                      const InfLeasePrepare *prepare);
 gboolean inf_lease_files_began_after (InfLeaseFiles *files, InfLeaseFiles *other);
 char **inf_lease_files_dup_layers (InfLeaseFiles *files);

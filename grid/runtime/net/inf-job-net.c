@@ -46,8 +46,9 @@ struct _InfJobNet
   InfLinks *links;
   GHashTable *members; /* set of InfJobNetMember, keyed by job id and index */
   InfStreamLimit *limit, *access_limit;
-  guint16 access_port;    /* the last source port; TCP cannot reuse one at once */
-  InfJobDhtFunc dht_func; /* connects ranks to the DHT; NULL if it is not offered */
+  GHashTable *guest_channels; /* of inf_job_net_access_async(): InfLinkChannel → InfStreamPermit */
+  guint16 access_port;        /* the last source port; TCP cannot reuse one at once */
+  InfJobDhtFunc dht_func;     /* connects ranks to the DHT; NULL if it is not offered */
   gpointer dht_data;
 };
 
@@ -59,6 +60,7 @@ struct _InfJobNetMember
   guint8 job_id[INF_JOB_ID_SIZE_BYTES];
   guint own_index;
   GHashTable *participants;  /* index in the job's network → InfPeerId */
+  InfPeerId *guest;          /* may connect to the access port like the submitter; or NULL */
   InfSandbox *sandbox;       /* this participant's sandbox, or NULL if it runs nothing */
   GHashTable *requests;      /* set of Request: outgoing connections being set up */
   GCancellable *cancellable; /* cancelled before the member is freed */
@@ -389,6 +391,21 @@ find_receiver (InfJobNet *net, const InfPeerId *sender, const InfNetHeader *head
   return NULL;
 }
 
+/* Like find_receiver(), but also accepts a guest's connection to the access port. */
+static InfJobNetMember *
+find_stream_receiver (InfJobNet *net, const InfPeerId *sender, const InfNetHeader *header,
+                      GError **error)
+{
+  InfJobNetMember *member = find_member (net, header->job_id, header->destination_index);
+  gboolean is_access = header->source_index == INF_SANDBOX_SUBMITTER_INDEX
+                       && header->destination_index == INF_SANDBOX_FIRST_HOST_INDEX
+                       && header->destination_port == INF_STEP_ACCESS_PORT;
+
+  if (is_access && member && member->guest && inf_peer_id_equal (member->guest, sender))
+    return member;
+  return find_receiver (net, sender, header, error);
+}
+
 static void
 on_incoming (InfLinkIncoming *incoming, gpointer user_data)
 {
@@ -397,8 +414,9 @@ on_incoming (InfLinkIncoming *incoming, gpointer user_data)
   g_autoptr (InfNetHeader) header
       = inf_message_decode (&inf_net_header_type, inf_link_incoming_get_header (incoming), &error);
   InfJobNetMember *member
-      = header ? find_receiver (net, inf_link_incoming_get_peer_id (incoming), header, &error)
-               : NULL;
+      = header
+            ? find_stream_receiver (net, inf_link_incoming_get_peer_id (incoming), header, &error)
+            : NULL;
   InfStreamPermit *permit
       = member ? inf_stream_limit_take (net->limit, member->job_id, INF_STREAM_IN, &error) : NULL;
 
@@ -474,6 +492,8 @@ inf_job_net_new (InfLinks *links)
   net->members = g_hash_table_new (member_hash, member_equal);
   net->limit = inf_stream_limit_new (choose_max_streams ());
   net->access_limit = inf_stream_limit_new (MAX_ACCESS_STREAMS);
+  net->guest_channels
+      = g_hash_table_new_full (NULL, NULL, g_object_unref, (GDestroyNotify)inf_stream_permit_free);
   net->access_port = (guint16)g_random_int ();
   inf_links_add_service (links, INF_SERVICE_NET, on_incoming, net, NULL);
   inf_rpc_add_handler (links, &inf_method_net_direct, on_direct, net, NULL);
@@ -531,6 +551,8 @@ inf_job_net_unref (InfJobNet *net)
   while (g_hash_table_iter_next (&iter, &member, NULL))
     ((InfJobNetMember *)member)->net = NULL;
   g_hash_table_unref (net->members);
+  g_hash_table_foreach (net->guest_channels, abort_channel, net);
+  g_hash_table_unref (net->guest_channels);
   inf_stream_limit_unref (net->limit);
   inf_stream_limit_unref (net->access_limit);
   g_free (net);
@@ -600,22 +622,83 @@ inf_job_net_member_offer_stdin (InfJobNetMember *member, int fd)
   member->stdin_fd = fd;
 }
 
+/* A connection to the access port that is being opened. */
+typedef struct
+{
+  InfJobNet *net;
+  InfJobNetMember *member; /* NULL for a guest */
+  InfStreamPermit *permit;
+} Access;
+
+static void
+access_free (gpointer data)
+{
+  g_autofree Access *access = data;
+
+  inf_stream_permit_free (access->permit);
+  inf_job_net_unref (access->net);
+}
+
+static void
+on_guest_channel_closed (InfLinkChannel *channel, InfJobNet *net)
+{
+  g_hash_table_remove (net->guest_channels, channel);
+}
+
 static void
 on_access_opened (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (GTask) task = user_data;
-  const Delivery *access = g_task_get_task_data (task);
+  Access *access = g_task_get_task_data (task);
+  GCancellable *cancellable = g_task_get_cancellable (task);
   GError *error = NULL;
   InfLinkChannel *channel = inf_links_open_channel_finish (INF_LINKS (source), result, &error);
 
   if (!channel)
     {
-      inf_stream_permit_free (access->permit);
       g_task_return_error (task, error);
       return;
     }
-  hold_until_closed (access->permit, channel, access->member, g_task_get_cancellable (task));
+  if (access->member)
+    hold_until_closed (g_steal_pointer (&access->permit), channel, access->member, cancellable);
+  else if (inf_link_channel_is_closed (channel) || g_cancellable_is_cancelled (cancellable))
+    inf_link_channel_close (channel);
+  else
+    {
+      g_hash_table_insert (access->net->guest_channels, g_object_ref (channel),
+                           g_steal_pointer (&access->permit));
+      g_signal_connect (channel, "closed", G_CALLBACK (on_guest_channel_closed), access->net);
+    }
   g_task_return_pointer (task, channel, g_object_unref);
+}
+
+/* Takes ownership of @task. */
+static void
+open_access (InfJobNet *net, InfJobNetMember *member, const guint8 *job_id, const InfPeerId *host,
+             GTask *task)
+{
+  InfNetHeader header = {
+    .source_index = INF_SANDBOX_SUBMITTER_INDEX,
+    .source_port = ++net->access_port | 0x8000,
+    .destination_index = INF_SANDBOX_FIRST_HOST_INDEX,
+    .destination_port = INF_STEP_ACCESS_PORT,
+  };
+  InfStreamPermit *permit = inf_stream_limit_take (net->access_limit, job_id, INF_STREAM_OUT, NULL);
+
+  if (!permit)
+    {
+      g_task_return_new_error (task, INF_ERROR, INF_ERROR_BUSY,
+                               "the job already has %d commands and forwarded connections",
+                               MAX_ACCESS_STREAMS);
+      g_object_unref (task);
+      return;
+    }
+  const Access access = { inf_job_net_ref (net), member, permit };
+  memcpy (header.job_id, job_id, sizeof header.job_id);
+  g_autoptr (GBytes) bytes = inf_message_encode (&inf_net_header_type, &header);
+  g_task_set_task_data (task, g_memdup2 (&access, sizeof access), access_free);
+  inf_links_open_channel_async (net->links, host, INF_SERVICE_NET, bytes, NULL,
+                                g_task_get_cancellable (task), on_access_opened, task);
 }
 
 /* Connects the submitter, @member, to %INF_STEP_ACCESS_PORT on the first host. */
@@ -623,32 +706,28 @@ void
 inf_job_net_member_access_async (InfJobNetMember *member, GAsyncReadyCallback callback,
                                  gpointer user_data)
 {
-  g_autoptr (GTask) task = g_task_new (NULL, member->cancellable, callback, user_data);
-  InfJobNet *net = member->net;
-  InfNetHeader header = {
-    .source_index = member->own_index,
-    .source_port = ++net->access_port | 0x8000,
-    .destination_index = INF_SANDBOX_FIRST_HOST_INDEX,
-    .destination_port = INF_STEP_ACCESS_PORT,
-  };
-  InfPeerId *host
-      = g_hash_table_lookup (member->participants, GUINT_TO_POINTER (header.destination_index));
-  const Delivery access
-      = { inf_stream_limit_take (net->access_limit, member->job_id, INF_STREAM_OUT, NULL),
-          .member = member };
+  const InfPeerId *host
+      = g_hash_table_lookup (member->participants, GUINT_TO_POINTER (INF_SANDBOX_FIRST_HOST_INDEX));
 
-  if (!access.permit)
-    {
-      g_task_return_new_error (task, INF_ERROR, INF_ERROR_BUSY,
-                               "the job already has %d commands and forwarded connections",
-                               MAX_ACCESS_STREAMS);
-      return;
-    }
-  memcpy (header.job_id, member->job_id, sizeof header.job_id);
-  g_autoptr (GBytes) bytes = inf_message_encode (&inf_net_header_type, &header);
-  g_task_set_task_data (task, g_memdup2 (&access, sizeof access), g_free);
-  inf_links_open_channel_async (net->links, host, INF_SERVICE_NET, bytes, NULL, member->cancellable,
-                                on_access_opened, g_steal_pointer (&task));
+  open_access (member->net, member, member->job_id, host,
+               g_task_new (NULL, member->cancellable, callback, user_data));
+}
+
+/**
+ * inf_job_net_access_async:
+ * @job_id: the id under which the job has its leases
+ * @cancellable: (nullable): cancels only the opening of the channel
+ * @callback: calls inf_job_net_member_access_finish()
+ *
+ * Like inf_job_net_member_access_async(), for a node that is not a participant. The first host must
+ * have called inf_job_net_member_allow_access() for it.
+ */
+void
+inf_job_net_access_async (InfJobNet *net, const guint8 *job_id, const InfPeerId *first_host,
+                          GCancellable *cancellable, GAsyncReadyCallback callback,
+                          gpointer user_data)
+{
+  open_access (net, NULL, job_id, first_host, g_task_new (NULL, cancellable, callback, user_data));
 }
 
 /* Returns: (transfer full) (nullable): a channel without descriptors */
@@ -656,6 +735,14 @@ InfLinkChannel *
 inf_job_net_member_access_finish (GAsyncResult *result, GError **error)
 {
   return g_task_propagate_pointer (G_TASK (result), error);
+}
+
+/* Lets @peer_id connect to %INF_STEP_ACCESS_PORT if @member is the first host, and nowhere else. */
+void
+inf_job_net_member_allow_access (InfJobNetMember *member, const InfPeerId *peer_id)
+{
+  g_free (member->guest);
+  member->guest = inf_peer_id_copy (peer_id);
 }
 
 /* Passes the direct sockets that other hosts offer to @direct, which must outlast @member. */
@@ -695,6 +782,7 @@ inf_job_net_member_leave (InfJobNetMember *member)
   if (member->net && g_hash_table_lookup (member->net->members, member) == member)
     g_hash_table_remove (member->net->members, member);
   inf_fd_clear (&member->stdin_fd);
+  g_free (member->guest);
   g_hash_table_unref (member->participants);
   g_hash_table_unref (member->requests);
   g_object_unref (member->cancellable);

@@ -41,7 +41,11 @@ InfJobNetMember *inf_job_net_join (InfJobNet *net, const guint8 job_id[INF_JOB_I
 void inf_job_net_member_offer_stdin (InfJobNetMember *member, int fd);
 void inf_job_net_member_access_async (InfJobNetMember *member, GAsyncReadyCallback callback,
                                       gpointer user_data);
+void inf_job_net_access_async (InfJobNet *net, const guint8 *job_id, const InfPeerId *first_host,
+                               GCancellable *cancellable, GAsyncReadyCallback callback,
+                               gpointer user_data);
 InfLinkChannel *inf_job_net_member_access_finish (GAsyncResult *result, GError **error);
+void inf_job_net_member_allow_access (InfJobNetMember *member, const InfPeerId *peer_id);
 void inf_job_net_member_set_direct (InfJobNetMember *member, InfDirectSockets *direct);
 guint64 inf_job_net_member_count_forwarded_bytes (InfJobNetMember *member);
 void inf_job_net_member_leave (InfJobNetMember *member);

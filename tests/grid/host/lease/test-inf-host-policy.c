@@ -40,7 +40,9 @@ acceptable (void)
 static gboolean
 decide (const Case *c, GError **error)
 {
-  return inf_host_policy_decide (&c->policy, &c->state, &c->request, &c->submitter, error);
+  const InfTenant tenant = inf_tenant_make (&c->submitter, &c->submitter);
+
+  return inf_host_policy_decide (&c->policy, &c->state, &c->request, &tenant, error);
 }
 
 static void
@@ -302,8 +304,8 @@ test_own_jobs_are_free (void)
   inf_owned_id_generate (&c.submitter, c.request.job_id);
   c.request.max_price_ucredits = 1;
   g_assert_true (decide (&c, NULL));
-  g_assert_cmpuint (inf_host_policy_get_rate (&c.policy, &c.state, &c.request, &c.submitter), ==,
-                    0);
+  const InfTenant owner = inf_tenant_make (&c.submitter, &c.submitter);
+  g_assert_cmpuint (inf_host_policy_get_rate (&c.policy, &c.state, &c.request, &owner), ==, 0);
 }
 
 static void
@@ -314,12 +316,13 @@ test_terms_match_request (void)
   g_autoptr (InfKeypair) host = fixture_keypair (2);
   const InfPublicKey *submitter_key = inf_keypair_get_public_key (submitter);
   const InfPublicKey *host_key = inf_keypair_get_public_key (host);
+  const InfTenant tenant = inf_tenant_make (&c.submitter, &c.submitter);
   guint8 lease_id[INF_LEASE_ID_SIZE_BYTES] = { 42 };
   InfLeaseTerms terms;
   g_autoptr (GError) error = NULL;
 
-  inf_host_policy_make_terms (&c.policy, &c.state, &c.request, host_key, submitter_key, lease_id,
-                              5000, &terms);
+  inf_host_policy_make_terms (&c.policy, &c.state, &c.request, host_key, submitter_key, &tenant,
+                              lease_id, 5000, &terms);
   g_autoptr (InfLease) lease = inf_lease_sign (&terms, host);
   g_autoptr (InfLease) read = inf_lease_from_bytes (inf_lease_get_bytes (lease), &error);
   g_assert_no_error (error);

@@ -159,7 +159,8 @@ static InfLeaseFiles *
 start (Fixture *f, Submitter *submitter, Reply reply, InfLeaseFiles *leader, Waiter *waiter)
 {
   g_autoptr (InfCopy) copy = inf_copy_new ();
-  InfLeaseFiles *download = inf_lease_files_new (f->context, submitter->node->id, f->meter);
+  const InfTenant tenant = inf_tenant_make (submitter->node->id, submitter->node->id);
+  InfLeaseFiles *download = inf_lease_files_new (f->context, &tenant, f->meter);
   const InfSoftwareLimits limits = { .service = G_OBJECT (f->host->links),
                                      .get_space_bytes = get_space,
                                      .input_bytes = inf_lease_prepare_count_bytes (f->prepare) };
