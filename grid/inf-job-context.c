@@ -1,5 +1,7 @@
 #include "grid/inf-job-context.h"
 
+#include "grid/credits/inf-standby-lease.h"
+
 /**
  * inf_job_context_new:
  *
@@ -28,6 +30,9 @@ inf_job_context_new (const InfJobContext *parts)
     .file_cache = inf_file_cache_ref (parts->file_cache),
     .gpus = g_object_ref (parts->gpus),
     .blocked_reason = g_strdup (parts->blocked_reason),
+    .note = parts->note ? g_bytes_ref (parts->note) : NULL,
+    .principal = parts->principal,
+    .standby_lease = parts->standby_lease ? inf_lease_ref (parts->standby_lease) : NULL,
   };
   return context;
 }
@@ -45,6 +50,8 @@ clear (gpointer data)
 {
   InfJobContext *context = data;
 
+  g_bytes_unref (context->note);
+  g_clear_pointer (&context->standby_lease, inf_lease_unref);
   g_free ((char *)context->blocked_reason);
   g_object_unref (context->gpus);
   inf_file_cache_unref (context->file_cache);
@@ -74,4 +81,25 @@ inf_job_context_unref (InfJobContext *context)
 {
   if (context)
     g_atomic_rc_box_release_full (context, clear);
+}
+
+bool
+inf_job_context_is_guest (const InfJobContext *context)
+{
+  return context->note != NULL;
+}
+
+/* Returns the credits that jobs may reserve. Those of a guest cost at most what it has prepaid, and
+ * at most half of what this node would have without them. */
+guint64
+inf_job_context_get_balance (const InfJobContext *context)
+{
+  guint64 balance_ucredits = inf_ledger_get_balance (context->ledger);
+
+  if (!inf_job_context_is_guest (context))
+    return balance_ucredits;
+  InfStandbyFunds funds = inf_standby_lease_get_funds (context->ledger, context->standby_lease);
+  guint64 used_ucredits = funds.spent_ucredits + funds.reserved_ucredits;
+  guint64 limit_ucredits = MIN (funds.prepaid_ucredits, (balance_ucredits + used_ucredits) / 2);
+  return limit_ucredits - MIN (used_ucredits, limit_ucredits);
 }

@@ -23,6 +23,9 @@
  * @file_cache: the software environments of the jobs that this node hosts
  * @gpus: this machine's cards
  * @blocked_reason: (nullable): why this machine cannot run a sandbox, and so cannot host jobs
+ * @note: (nullable): set in a *guest* context, in which this node runs the jobs of @principal as
+ *   its standby. That is the principal's signed note
+ * @standby_lease: (nullable): likewise; the principal repays the jobs' cost under it
  *
  * The node's services that job and lease code depends on. The fields are read-only. The context
  * holds a reference to each service, so code that outlives the session finds gossip and links
@@ -47,8 +50,14 @@ typedef struct
   InfFileCache *file_cache;
   InfGpuPool *gpus;
   const char *blocked_reason;
+  GBytes *note;
+  InfPeerId principal;
+  InfLease *standby_lease;
 } InfJobContext;
 
 InfJobContext *inf_job_context_new (const InfJobContext *parts);
 InfJobContext *inf_job_context_ref (InfJobContext *context);
 void inf_job_context_unref (InfJobContext *context);
+
+bool inf_job_context_is_guest (const InfJobContext *context);
+guint64 inf_job_context_get_balance (const InfJobContext *context);

@@ -145,6 +145,28 @@ inf_standby_lease_bill (InfLedger *ledger, InfLease *lease, gboolean is_final, G
 }
 
 /**
+ * inf_standby_lease_replace:
+ * @error: #INF_ERROR_NO_CREDITS if the vouchers of @lease don't cover what is still reserved under
+ *   @old; a database error
+ *
+ * Moves the unsettled leases from @old to @lease, and makes the final bill of @old. Otherwise one
+ * lost host would keep the submitter's whole prepayment reserved.
+ */
+gboolean
+inf_standby_lease_replace (InfLedger *ledger, InfLease *old, InfLease *lease, GError **error)
+{
+  if (inf_standby_lease_get_funds (ledger, lease).prepaid_ucredits
+      < inf_standby_lease_get_funds (ledger, old).reserved_ucredits)
+    return inf_error_set (error, INF_ERROR_NO_CREDITS, "the voucher does not cover the open leases");
+  return inf_db_execute (ledger->db, error,
+                         "UPDATE escrows INDEXED BY escrows_open SET listed_job = ?2"
+                         " WHERE paid IS NULL AND listed_job = ?1",
+                         INF_DB_LEASE_ID (inf_lease_get_terms (old)->lease_id),
+                         INF_DB_LEASE_ID (inf_lease_get_terms (lease)->lease_id))
+         && inf_standby_lease_bill (ledger, old, TRUE, error);
+}
+
+/**
  * inf_standby_lease_verify:
  * @lease: from inf_lease_from_bytes(), which has checked the signature
  * @duration_us: the duration that the submitter has requested

@@ -32,6 +32,8 @@ gboolean inf_standby_lease_accept_voucher (InfLedger *ledger, InfLease *lease, G
 InfStandbyFunds inf_standby_lease_get_funds (InfLedger *ledger, InfLease *lease);
 gboolean inf_standby_lease_bill (InfLedger *ledger, InfLease *lease, gboolean is_final,
                                  GError **error);
+gboolean inf_standby_lease_replace (InfLedger *ledger, InfLease *old, InfLease *lease,
+ GError **error);
 
 /* The submitter's side */
 gboolean inf_standby_lease_verify (InfLease *lease, const InfGridId *grid, const InfPeerId *standby,

@@ -1,5 +1,6 @@
 grid_lease_lib = static_library('inf-grid-lease',
   'inf-checkpoint.c',
+  'inf-kept-lease.c',
   'inf-lease-control.c',
   'inf-lease-outputs.c',
   'inf-lease-prepare.c',

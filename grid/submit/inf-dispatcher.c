@@ -549,7 +549,7 @@ replace_hosts (InfDispatcher *self, const InfJobPlanner *planner, InfSchedule *s
     {
       Entry *entry = self->entries->pdata[i];
 
-      if (!is_wait_overdue (entry))
+      if (!is_wait_overdue (entry) || inf_job_driver_is_withheld (entry->active->driver))
         continue;
       InfJobRunner *runner = inf_active_job_get_runner (entry->active);
       const InfRun *run = runner->driver->run;
@@ -577,6 +577,19 @@ can_defer (const Entry *entry)
          && inf_job_driver_get_age_us (entry->active->driver, times) < OFFER_TIMEOUT_US;
 }
 
+/* Returns whether the job must wait for its standby, and tells it so. */
+static gboolean
+withhold (Entry *entry)
+{
+  if (!inf_job_driver_is_withheld (entry->active->driver))
+    return FALSE;
+  g_autoptr (InfPlan) plan = inf_plan_new_busy (&(InfCause){ INF_CAUSE_AWAITING_STANDBY });
+  if (inf_job_driver_wants_hosts (entry->active->driver))
+    inf_active_job_follow_plan (entry->active, plan);
+  schedule_pass (entry->dispatcher, entry->dispatcher->last_pass_us + GOSSIP_PAUSE_US);
+  return TRUE;
+}
+
 /* Arrays get the slots that no other job needs. After each batch, they go to the end of this queue
  * and of the hosts' waitlists. */
 static void
@@ -586,7 +599,7 @@ place_arrays (InfDispatcher *self, const InfJobPlanner *planner, InfSchedule *sc
     {
       Entry *entry = self->entries->pdata[i];
 
-      if (!entry->array || !inf_array_wants_hosts (entry->array))
+      if (!entry->array || !inf_array_wants_hosts (entry->array) || withhold (entry))
         continue;
       load_sample (self, entry);
       entry->scheduled.request
@@ -639,7 +652,7 @@ place_jobs (InfDispatcher *self)
     {
       Entry *entry = self->entries->pdata[i];
 
-      if (!wants_hosts (entry))
+      if (!wants_hosts (entry) || withhold (entry))
         continue;
       track_refusers (self, entry);
       entry->scheduled.can_defer = can_defer (entry);

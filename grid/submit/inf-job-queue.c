@@ -33,15 +33,25 @@ struct _InfJobQueue
   GPtrArray *waiters;      /* GTasks of inf_job_queue_wait_async() */
   InfReleaseQueue *releases;
   InfTaskBrowser *task_browser;
+  GPtrArray *guests; /* the queues that this node runs as a standby; weak */
 };
 
 G_DEFINE_FINAL_TYPE (InfJobQueue, inf_job_queue, G_TYPE_OBJECT)
+
+static void
+forget_guest (gpointer guests, GObject *guest)
+{
+  g_ptr_array_remove (guests, guest);
+}
 
 static void
 inf_job_queue_finalize (GObject *object)
 {
   InfJobQueue *self = INF_JOB_QUEUE (object);
 
+  for (guint i = 0; i < self->guests->len; i++)
+    g_object_weak_unref (self->guests->pdata[i], forget_guest, self->guests);
+  g_ptr_array_unref (self->guests);
   inf_dispatcher_free (self->dispatcher);
   inf_release_queue_free (self->releases);
   g_hash_table_unref (self->arrays);
@@ -65,6 +75,12 @@ inf_job_queue_class_init (InfJobQueueClass *klass)
                 G_TYPE_POINTER, G_TYPE_UINT64);
   g_signal_new ("run-ended", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 1,
                 G_TYPE_POINTER);
+  g_signal_new ("job-activated", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 1,
+                INF_TYPE_ACTIVE_JOB);
+  g_signal_new ("release-due", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 1,
+                INF_TYPE_ACTIVE_JOB);
+  g_signal_new ("pack-requested", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_BOOLEAN, 1,
+                G_TYPE_POINTER);
 }
 
 static void
@@ -74,6 +90,7 @@ inf_job_queue_init (InfJobQueue *self)
   self->arrays = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_object_unref);
   self->waiters = g_ptr_array_new_with_free_func (g_object_unref);
   self->releases = inf_release_queue_new (self);
+  self->guests = g_ptr_array_new ();
   self->task_browser = inf_task_browser_new (self);
 }
 
@@ -90,10 +107,25 @@ inf_job_queue_find_runner (InfJobQueue *self, const guint8 *run_id)
       {
         InfJobRunner *runner = active->runners->pdata[i];
 
-        if (memcmp (runner->driver->run->id, run_id, INF_JOB_ID_SIZE_BYTES) == 0)
+        if (memcmp (runner->driver->run->public_id, run_id, INF_JOB_ID_SIZE_BYTES) == 0)
           return runner;
       }
+  for (guint i = 0; i < self->guests->len; i++)
+    {
+      InfJobRunner *runner = inf_job_queue_find_runner (self->guests->pdata[i], run_id);
+
+      if (runner)
+        return runner;
+    }
   return NULL;
+}
+
+/* Passes the hosts' calls about the runs of @guest to that queue, for as long as it exists. */
+void
+inf_job_queue_add_guest (InfJobQueue *jobs, InfJobQueue *guest)
+{
+  g_ptr_array_add (jobs->guests, guest);
+  g_object_weak_ref (G_OBJECT (guest), forget_guest, jobs->guests);
 }
 
 static void
@@ -102,8 +134,12 @@ on_pack_requested (InfRpcCall *call, gpointer data, gpointer user_data)
   const InfPackRequest *request = data;
   g_autoptr (InfJobQueue) self = g_weak_ref_get (user_data);
   InfJobRunner *runner = self ? inf_job_queue_find_runner (self, request->job_id) : NULL;
+  gboolean is_handled = FALSE;
 
-  inf_input_staging_serve_pack (runner ? runner->staging : NULL, call, request);
+  if (self && !runner)
+    g_signal_emit_by_name (self, "pack-requested", call, &is_handled);
+  if (!is_handled)
+    inf_input_staging_serve_pack (runner ? runner->staging : NULL, call, request);
 }
 
 static void
@@ -147,6 +183,8 @@ inf_job_queue_new (InfJobContext *context, InfJobStore *job_store, InfResultWrit
   self->job_store = inf_job_store_ref (job_store);
   self->result_writer = result_writer;
   self->dispatcher = inf_dispatcher_new (context, job_store);
+  if (inf_job_context_is_guest (context))
+    return self;
   inf_rpc_add_handler (context->links, &inf_method_checkpoint_submit, on_checkpoint_offered,
                        weak_ref_new (self), weak_ref_free);
   inf_rpc_add_handler (context->links, &inf_method_job_pack, on_pack_requested, weak_ref_new (self),
@@ -284,10 +322,19 @@ on_run_removed (InfActiveJob *active, InfJobRunner *runner, InfJobQueue *self)
 }
 
 static void
+release (InfJobQueue *self, InfActiveJob *active)
+{
+  if (inf_job_context_is_guest (self->context))
+    g_signal_emit_by_name (self, "release-due", active);
+  else
+    inf_release_queue_push (self->releases, active);
+}
+
+static void
 update_held_job (InfJobQueue *self, InfJob *changed, InfActiveJob *active)
 {
   if (inf_job_dependencies_update (self->active_jobs, changed, active))
-    inf_release_queue_push (self->releases, active);
+    release (self, active);
 }
 
 /**
@@ -314,6 +361,7 @@ inf_job_queue_activate (InfJobQueue *self, InfJob *job, InfJobStdin *in, InfJobE
   g_signal_connect_object (active->driver, "changed", G_CALLBACK (on_changed), self, 0);
   g_signal_connect_object (active->driver, "log-grew", G_CALLBACK (on_log_grew), self, 0);
   g_signal_connect_object (active->driver, "finished", G_CALLBACK (on_finished), self, 0);
+  g_signal_emit_by_name (self, "job-activated", active);
 
   inf_active_job_begin (active, type);
   if (array)
@@ -323,7 +371,7 @@ inf_job_queue_activate (InfJobQueue *self, InfJob *job, InfJobStdin *in, InfJobE
   if (job->awaits_release)
     g_signal_connect_object (self, "job-changed", G_CALLBACK (update_held_job), active, 0);
   if (inf_job_dependencies_watch (self->active_jobs, active))
-    inf_release_queue_push (self->releases, active);
+    release (self, active);
 }
 
 /**

@@ -21,12 +21,16 @@ G_DECLARE_FINAL_TYPE (InfJobQueue, inf_job_queue, INF, JOB_QUEUE, GObject)
  * `job-changed` (InfJob *job): a job was added, or something other than its log changed
  * `log-grew` (InfJob *job, guint64 size_bytes)
  * `run-ended` (InfRun *run): its job has taken over its cost
+ * `job-activated` (InfActiveJob *active): emitted before the job's first event
+ * `release-due` (InfActiveJob *active): only in a guest's queue; the handler must release the job
+ * `pack-requested` (InfRpcCall *call): a `job.pack` call names no run; returns whether it is handled
  */
 
 InfJobQueue *inf_job_queue_new (InfJobContext *context, InfJobStore *job_store,
                                 InfResultWriter *result_writer);
 gboolean inf_job_queue_resume (InfJobQueue *jobs);
 void inf_job_queue_watch_peers (InfJobQueue *jobs);
+void inf_job_queue_add_guest (InfJobQueue *jobs, InfJobQueue *guest);
 
 InfPlan *inf_job_queue_plan (InfJobQueue *jobs, const InfJobSpec *spec,
                              const InfJobFindings *findings);

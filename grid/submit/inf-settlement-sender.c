@@ -46,6 +46,9 @@ static void
 inf_settlement_sender_class_init (InfSettlementSenderClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_settlement_sender_finalize;
+  /* Gets an #InfLedgerEscrow, and returns whether a guest's job still needs its lease. */
+  g_signal_new ("is-in-use", INF_TYPE_SETTLEMENT_SENDER, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_BOOLEAN, 1, G_TYPE_POINTER);
 }
 
 static void
@@ -288,11 +291,22 @@ on_abandoned_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 static gboolean
+is_used_by_guest (InfSettlementSender *self, const InfLedgerEscrow *held)
+{
+  gboolean is_in_use = FALSE;
+
+  g_signal_emit_by_name (self, "is-in-use", held, &is_in_use);
+  return is_in_use;
+}
+
+static gboolean
 is_abandoned (InfSettlementSender *self, const InfLedgerEscrow *held)
 {
   InfJobRunner *runner = inf_job_queue_find_runner (self->jobs, held->job_id);
   const InfJobHost *host = runner ? inf_run_get_host (runner->driver->run, &held->host) : NULL;
 
+  if (is_used_by_guest (self, held))
+    return FALSE;
   if (!runner)
     {
       /* A run that is suspended for a shutdown has no runner either. */
@@ -338,6 +352,9 @@ close_abandoned (InfSettlementSender *self, const InfPeerId *peer_id)
             }
           is_last_call = TRUE;
         }
+      /* #InfPrepayment closes the lease of a standby. */
+      if (terms->slots == 0)
+        continue;
       g_autoptr (InfPeerInfo) info = inf_gossip_lookup (self->context->gossip, &held->host);
       if (!info || !(peer_id || is_peer_alive (self, &held->host)))
         continue;
@@ -429,8 +446,15 @@ inf_settlement_sender_new (InfJobContext *context, InfJobStore *job_store, InfJo
   self->overdue_timer = g_timeout_add_seconds (OVERDUE_CHECK_INTERVAL_S, on_overdue_timer, self);
   g_signal_connect_object (context->gossip, "peer-joined", G_CALLBACK (on_peer_joined), self, 0);
   g_signal_connect_object (context->links, "link-up", G_CALLBACK (on_link_up), self, 0);
-  g_signal_connect_object (jobs, "run-ended", G_CALLBACK (on_run_ended), self, 0);
+  inf_settlement_sender_watch (self, jobs);
   return self;
+}
+
+/* Also settles what the runs of @jobs leave. */
+void
+inf_settlement_sender_watch (InfSettlementSender *self, InfJobQueue *jobs)
+{
+  g_signal_connect_object (jobs, "run-ended", G_CALLBACK (on_run_ended), self, 0);
 }
 
 /* The ledger does not save the cost of an unsettled lease, but its job does. */
@@ -443,6 +467,24 @@ restore_accrual (InfSettlementSender *self, const InfLeaseTerms *terms)
 
   memcpy (accrual.lease_id, terms->lease_id, sizeof accrual.lease_id);
   inf_ledger_accrue (self->context->ledger, &accrual);
+}
+
+static void
+settle_if_orphaned (InfSettlementSender *self, const InfLedgerEscrow *held, InfLease *lease)
+{
+  g_autoptr (GError) error = NULL;
+  guint64 paid_ucredits;
+
+  if (inf_lease_get_terms (lease)->slots == 0 || inf_job_queue_find_runner (self->jobs, held->job_id)
+      || is_used_by_guest (self, held))
+    return;
+  g_autoptr (InfLeaseClient) client = inf_lease_client_new_held (
+      self->context, &inf_lease_get_terms (lease)->host, "a host", lease, held->signed_ucredits);
+  if (inf_lease_client_is_prepaid (client)
+      || inf_lease_client_close_locally (client, &paid_ucredits, &error))
+    send_later (self);
+  else
+    g_warning ("cannot refund the credits reserved for a lost job: %s", error->message);
 }
 
 /**
@@ -462,20 +504,32 @@ inf_settlement_sender_settle_orphans (InfSettlementSender *self, InfJobQueue *jo
     {
       const InfLedgerEscrow *held = escrows->pdata[i];
       g_autoptr (InfLease) lease = held->lease ? inf_lease_from_bytes (held->lease, NULL) : NULL;
-      g_autoptr (GError) error = NULL;
-      guint64 paid_ucredits;
 
-      if (lease)
-        restore_accrual (self, inf_lease_get_terms (lease));
-      if (!lease || inf_job_queue_find_runner (jobs, held->job_id))
+      if (!lease)
         continue;
-      g_autoptr (InfLeaseClient) client
-          = inf_lease_client_new_held (self->context, &inf_lease_get_terms (lease)->host, "a host",
-                                       lease, held->signed_ucredits);
-      if (inf_lease_client_is_prepaid (client)
-          || inf_lease_client_close_locally (client, &paid_ucredits, &error))
-        send_later (self);
-      else
-        g_warning ("cannot refund the credits reserved for a lost job: %s", error->message);
+      restore_accrual (self, inf_lease_get_terms (lease));
+      settle_if_orphaned (self, held, lease);
     }
+}
+
+/* Closes the leases under a guest's @standby_lease that its jobs no longer need. */
+void
+inf_settlement_sender_settle_guest (InfSettlementSender *self, InfLease *standby_lease)
+{
+  const guint8 *id = inf_lease_get_terms (standby_lease)->lease_id;
+  g_autoptr (GPtrArray) escrows
+      = self->jobs ? inf_ledger_list_escrows (self->context->ledger, NULL) : NULL;
+
+  for (guint i = 0; escrows && i < escrows->len; i++)
+    {
+      const InfLedgerEscrow *held = escrows->pdata[i];
+
+      if (!held->lease || memcmp (held->listed_job, id, sizeof held->listed_job) != 0)
+        continue;
+      g_autoptr (InfLease) lease = inf_lease_from_bytes (held->lease, NULL);
+      if (lease)
+        settle_if_orphaned (self, held, lease);
+    }
+  if (escrows)
+    close_abandoned (self, NULL);
 }

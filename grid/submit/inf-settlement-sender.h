@@ -14,4 +14,6 @@ G_DECLARE_FINAL_TYPE (InfSettlementSender, inf_settlement_sender, INF, SETTLEMEN
 
 InfSettlementSender *inf_settlement_sender_new (InfJobContext *context, InfJobStore *job_store,
                                                 InfJobQueue *jobs);
+void inf_settlement_sender_watch (InfSettlementSender *self, InfJobQueue *jobs);
+void inf_settlement_sender_settle_guest (InfSettlementSender *self, InfLease *standby_lease);
 void inf_settlement_sender_settle_orphans (InfSettlementSender *self, InfJobQueue *jobs);

@@ -36,6 +36,7 @@ static const InfField fields[] = {
   { "predecessors", INF_STRV (InfJobFindings, predecessors), .flags = INF_FIELD_OPTIONAL },
   { "seen-outputs", INF_STRV (InfJobFindings, seen_outputs), .flags = INF_FIELD_OPTIONAL },
   { "passed-gate", INF_BOOLEAN (InfJobFindings, has_passed_gate), .flags = INF_FIELD_OPTIONAL },
+  { "submitter-user", INF_STRING (InfJobFindings, user), .max = 256, .flags = UNSET },
 };
 
 static gboolean

@@ -23,6 +23,7 @@
  * @left_out: those that the user has chosen to leave out
  * @predecessors: the names of the jobs that it depends on, also through others, and its own
  * @seen_outputs: the private files that equal an output of one of those, until the gate
+ * @user: (nullable): on a standby, the login name of the job's submitter
  * @has_passed_gate: whether inf_file_gate_check() has checked its lists of files
  * @skipped: the first of the paths that the input folders were sent without
  * @n_skipped: the number of all such paths
@@ -58,6 +59,7 @@ typedef struct
   char **predecessors;
   char **seen_outputs;
   gboolean has_passed_gate;
+  char *user;
   char **skipped;
   guint n_skipped;
   guint n_skipped_named;

@@ -159,6 +159,7 @@ handle_open_channel (InfOp *op, GUnixFDList *received, const char *text, GError 
     return;
   InfJobRunner *runner = inf_active_job_get_runner (active);
   InfJobNetMember *member = runner ? inf_job_program_get_net_member (runner->program) : NULL;
+  const InfRun *run = inf_job_get_run (job);
   InfJobState state = inf_job_get_state (job);
   g_autoptr (InfCause) suspension = inf_job_describe_suspension (job, g_get_real_time ());
   g_autofree char *suspension_text = inf_cause_explain (suspension, INF_CAUSE_STYLE_MESSAGE);
@@ -167,6 +168,10 @@ handle_open_channel (InfOp *op, GUnixFDList *received, const char *text, GError 
   else if (state < INF_JOB_LAUNCHING)
     inf_error_set (error, INF_ERROR_BUSY,
                    "job %s has not started yet; try again when it is running", job->name);
+  else if (state == INF_JOB_RUNNING && run && run->is_foreign && !run->is_kept)
+    inf_job_net_access_async (inf_node_get_context (op->node)->net, run->public_id,
+                              &((InfJobHost *)run->hosts->pdata[0])->peer_id, NULL,
+                              on_channel_opened, op);
   else if (state > INF_JOB_RUNNING || !member)
     inf_error_set (error, INF_ERROR_BUSY, "job %s is no longer running", job->name);
   else

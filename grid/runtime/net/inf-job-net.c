@@ -68,6 +68,8 @@ struct _InfJobNetMember
   InfDirectSockets *direct;  /* borrowed; NULL if all connections are forwarded */
   GHashTable *channels;      /* open InfLinkChannel → its InfStreamPermit */
   guint64 closed_bytes;      /* the traffic of earlier channels */
+  GSourceOnceFunc on_dht;    /* replaces the DHT, or NULL */
+  gpointer on_dht_data;
 };
 
 static guint
@@ -430,6 +432,12 @@ on_incoming (InfLinkIncoming *incoming, gpointer user_data)
   gboolean is_submitter = member->own_index == INF_SANDBOX_SUBMITTER_INDEX;
   if (is_submitter && header->destination_port == INF_JOB_STDIN_PORT)
     deliver_stdin (delivery, member, header->source_index);
+  else if (is_submitter && header->destination_port == INF_JOB_DHT_PORT && member->on_dht)
+    {
+      member->on_dht (member->on_dht_data);
+      inf_error_set (&error, INF_ERROR_REFUSED, "the job's submitter is away");
+      deliver (delivery, -1, -1, error);
+    }
   else if (is_submitter && header->destination_port == INF_JOB_DHT_PORT && net->dht_func)
     {
       int fd = net->dht_func (member->job_id, member->cancellable, net->dht_data, &error);
@@ -788,4 +796,12 @@ inf_job_net_member_leave (InfJobNetMember *member)
   g_object_unref (member->cancellable);
   g_clear_object (&member->sandbox);
   g_free (member);
+}
+
+/* Refuses the job's connections to the DHT, and calls @func for each. */
+void
+inf_job_net_member_refuse_dht (InfJobNetMember *member, GSourceOnceFunc func, gpointer user_data)
+{
+  member->on_dht = func;
+  member->on_dht_data = user_data;
 }

@@ -41,6 +41,7 @@ struct _InfArray
   GPtrArray *batches; /* of InfBatch, oldest first */
   guint timer;
   gboolean lacks_slots;
+  GBytes *groups; /* see inf_array_set_groups(); or NULL */
   guint64 carried_bytes; /* of the outputs that have become inputs of later batches */
 
   InfBatch *accepting; /* or NULL */
@@ -63,6 +64,7 @@ inf_array_finalize (GObject *object)
   inf_array_placer_clear (&self->placer);
   g_clear_pointer (&self->table, inf_task_table_free);
   g_clear_pointer (&self->inputs, inf_array_inputs_free);
+  g_bytes_unref (self->groups);
   g_clear_error (&self->accept_error);
   g_object_unref (self->active);
   G_OBJECT_CLASS (inf_array_parent_class)->finalize (object);
@@ -74,6 +76,8 @@ inf_array_class_init (InfArrayClass *klass)
   G_OBJECT_CLASS (klass)->finalize = inf_array_finalize;
   g_signal_new ("slice-ended", INF_TYPE_ARRAY, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE,
                 0);
+  g_signal_new ("delays-commit", INF_TYPE_ARRAY, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_BOOLEAN, 2, G_TYPE_POINTER, G_TYPE_UINT);
 }
 
 static void
@@ -530,7 +534,10 @@ accept_next (InfArray *self)
       if (inf_bad_hosts_holds_back (self->placer.bad_hosts, batch))
         continue;
       self->n_accepting = inf_batch_count_acceptable (batch);
+      gboolean is_delayed = FALSE;
       if (self->n_accepting > 0)
+        g_signal_emit_by_name (self, "delays-commit", batch, self->n_accepting, &is_delayed);
+      if (self->n_accepting > 0 && !is_delayed)
         {
           self->accepting = batch;
           inf_array_log_save_async (self->job, batch->run, commit_after_log_saved,
@@ -797,6 +804,9 @@ update (gpointer array)
   inf_array_show_reports (self, rows);
   inf_bad_hosts_update (self->placer.bad_hosts, self->table, rows);
   gboolean is_over = self->batches->len == 0 && (is_stopping (job) || !has_pending);
+  /* The standby may have more batches to hand back. */
+  if (job->is_salvaged && inf_job_driver_is_withheld (self->driver))
+    is_over = FALSE;
   control_batches (self);
 
   inf_active_job_log_suspension (self->active);
@@ -875,6 +885,72 @@ inf_array_resume (InfArray *self)
     }
 }
 
+/**
+ * inf_array_adopt:
+ * @run: from inf_shared_run_adopt()
+ * @inputs: what it has started with
+ * @error: an error from the job store
+ */
+gboolean
+inf_array_adopt (InfArray *self, InfRun *run, InfJobSnapshot *inputs, GError **error)
+{
+  g_autoptr (GBytes) encoded = inf_job_snapshot_encode (inputs);
+  g_autoptr (InfStorePins) pins = inf_store_pins_new (self->driver->context->store);
+
+  if (!inf_array_get_table (self))
+    return inf_error_set (error, INF_ERROR_CORRUPT, "cannot read the array's tasks");
+  if (!inf_job_store_put_inputs (self->driver->job_store, run->id_text, encoded, error))
+    return FALSE;
+  inf_job_snapshot_pin (inputs, pins);
+  inf_result_writer_set_inputs (self->driver->result_writer, run->id_text, g_steal_pointer (&pins));
+  if (count_working (self) > 0 && self->table->range.max_running != 1)
+    self->job->tasks.is_parallel = TRUE;
+  self->job->tasks.n_batches = run->batch.number;
+  InfJobRunner *runner = inf_active_job_adopt_run (self->active, run);
+  if (!runner)
+    return inf_error_set (error, INF_ERROR_REFUSED, "the array cannot start a batch now");
+  add_batch (self, runner);
+  update_soon (self);
+  return TRUE;
+}
+
+/* Keeps tasks of different groups out of one batch, because a batch is lost as a whole if another
+ * node has committed one of its tasks. @groups has one byte for each task. */
+void
+inf_array_set_groups (InfArray *self, GBytes *groups)
+{
+  g_bytes_unref (self->groups);
+  self->groups = g_bytes_ref (groups);
+}
+
+/* Returns: (transfer none) (element-type InfBatch) */
+const GPtrArray *
+inf_array_get_batches (InfArray *self)
+{
+  return self->batches;
+}
+
+/* Returns whether tasks are being committed, or their outputs are not yet merged and exported. */
+gboolean
+inf_array_is_accepting (InfArray *self)
+{
+  return is_accepting (self) || self->must_merge;
+}
+
+/* Returns: (transfer full): those of @positions that are in the same group as the first */
+static GArray *
+keep_one_group (InfArray *self, const GArray *positions)
+{
+  const guint8 *groups = self->groups ? g_bytes_get_data (self->groups, NULL) : NULL;
+  const guint32 *all = (const guint32 *)(gconstpointer)positions->data;
+  GArray *kept = g_array_new (FALSE, FALSE, sizeof (guint32));
+
+  for (guint i = 0; i < positions->len; i++)
+    if (!groups || groups[all[i]] == groups[all[0]])
+      g_array_append_val (kept, all[i]);
+  return kept;
+}
+
 /* Returns: (transfer full): the list of #InfLaunchBatch */
 static GBytes *
 encode_list (const InfTaskTable *table, const GArray *positions)
@@ -896,9 +972,9 @@ encode_list (const InfTaskTable *table, const GArray *positions)
 }
 
 static gboolean
-start_batch (InfArray *self, InfPlan *plan, const GArray *positions, gint64 limit_us,
-             GError **error)
+start_batch (InfArray *self, InfPlan *plan, const GArray *share, gint64 limit_us, GError **error)
 {
+  g_autoptr (GArray) positions = keep_one_group (self, share);
   InfJobContext *context = self->driver->context;
   guint8 id[INF_JOB_ID_SIZE_BYTES];
 

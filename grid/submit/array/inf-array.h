@@ -1,5 +1,6 @@
 #pragma once
 
+#include "grid/submit/array/inf-batch.h"
 #include "grid/submit/plan/inf-schedule.h"
 #include "grid/submit/run/inf-active-job.h"
 #include "grid/submit/task/inf-task-table.h"
@@ -14,6 +15,7 @@ G_DECLARE_FINAL_TYPE (InfArray, inf_array, INF, ARRAY, GObject)
  *
  * Signals:
  * `slice-ended`: a batch is about to give up its slots
+ * `delays-commit` (InfBatch *batch, guint n_tasks): returns whether those tasks must wait
  */
 
 InfArray *inf_array_new (InfActiveJob *active);
@@ -25,6 +27,11 @@ gboolean inf_array_lacks_slots (InfArray *self);
 void inf_array_set_contended (InfArray *self, gboolean is_contended);
 gboolean inf_array_wants_hosts (InfArray *self);
 gboolean inf_array_place (InfArray *self, InfSchedule *schedule, InfScheduleJob *job);
+
+gboolean inf_array_adopt (InfArray *self, InfRun *run, InfJobSnapshot *inputs, GError **error);
+void inf_array_set_groups (InfArray *self, GBytes *groups);
+const GPtrArray *inf_array_get_batches (InfArray *self);
+gboolean inf_array_is_accepting (InfArray *self);
 
 gboolean inf_array_awaits_tasks (const InfJob *job);
 InfTaskTable *inf_array_get_table (InfArray *self);

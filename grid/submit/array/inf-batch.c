@@ -218,7 +218,7 @@ count_final_tasks (const InfBatch *self)
 static gboolean
 has_duplicate (const InfBatch *self, const InfTaskTable *table)
 {
-  for (guint i = self->n_committed; i < self->report.ended->len; i++)
+  for (guint i = MAX (self->n_committed, self->run->batch.n_prior); i < self->report.ended->len; i++)
     {
       InfArrayTaskState state = table->rows[inf_batch_get_ended (self, i)->position].state;
 
@@ -435,7 +435,7 @@ on_downloaded (GObject *source, GAsyncResult *result, gpointer user_data)
 static void
 download_savepoint (InfBatch *self, InfLeaseClient *client)
 {
-  inf_lease_client_collect_async (client, self->run->job->spec, self->run->job->findings, NULL,
+  inf_lease_client_collect_async (client, self->run, NULL,
                                   self->download, on_downloaded, self);
 }
 
@@ -699,7 +699,7 @@ list_skipped (const InfBatch *self, const InfTaskTable *table, guint n_allowed, 
   gboolean is_finishing_slowly = self->halted_us > 0 && self->stalled_us > HALT_MAX_TASK_US;
   gboolean interrupts = is_halted || is_finishing_slowly;
   guint end = MAX (n_allowed, self->report.next_place);
-  guint32 place = get_current_place (self);
+  guint32 place = MAX (get_current_place (self), self->run->batch.n_prior);
 
   for (; place < end && skipped->len < INF_JOB_BATCH_MAX_SKIPPED; place++)
     {

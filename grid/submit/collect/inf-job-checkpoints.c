@@ -242,6 +242,36 @@ on_collected (GObject *source, GAsyncResult *result, gpointer user_data)
   g_task_return_error (task, g_steal_pointer (&error));
 }
 
+/* Downloads the checkpoint in @statement (nullable), if the attempt has failed and that is new. */
+static void
+collect (InfJobCheckpoints *self, const InfPeerId *source, GBytes *statement,
+         GAsyncReadyCallback callback, gpointer user_data)
+{
+  g_autoptr (GTask) task = g_task_new (self, NULL, callback, user_data);
+  InfJobOutcome outcome = self->driver->run->outcome;
+
+  if (!statement || !get_first_host (self) || outcome == INF_JOB_OUTCOME_DONE
+      || outcome == INF_JOB_OUTCOME_CANCELLED)
+    {
+      g_task_return_boolean (task, TRUE);
+      return;
+    }
+  g_autoptr (GTask) receiving
+      = g_task_new (self, self->driver->cancellable, on_collected, g_steal_pointer (&task));
+  g_task_set_task_data (receiving, g_new0 (guint64, 1), g_free);
+  receive (receiving, source, statement, on_progress);
+}
+
+/* Like inf_job_checkpoints_collect_async(), for the copy that the run's keeper has. */
+void
+inf_job_checkpoints_collect_kept_async (InfJobCheckpoints *self, GAsyncReadyCallback callback,
+                                        gpointer user_data)
+{
+  const InfRun *run = self->driver->run;
+
+  collect (self, &run->keeper, run->kept_checkpoint, callback, user_data);
+}
+
 /**
  * inf_job_checkpoints_collect_async:
  * @client: a client that has received its host's list of outputs
@@ -252,23 +282,11 @@ void
 inf_job_checkpoints_collect_async (InfJobCheckpoints *self, InfLeaseClient *client,
                                    GAsyncReadyCallback callback, gpointer user_data)
 {
-  g_autoptr (GTask) task = g_task_new (self, NULL, callback, user_data);
   g_autoptr (InfLeaseOutputs) outputs
-      = get_first_host (self) && self->driver->run->outcome != INF_JOB_OUTCOME_DONE
-                && self->driver->run->outcome != INF_JOB_OUTCOME_CANCELLED
-            ? inf_signed_decode (&inf_lease_outputs_type, inf_lease_client_get_statement (client),
-                                 NULL)
-            : NULL;
+      = inf_signed_decode (&inf_lease_outputs_type, inf_lease_client_get_statement (client), NULL);
 
-  if (!outputs || !outputs->checkpoint)
-    {
-      g_task_return_boolean (task, TRUE);
-      return;
-    }
-  g_autoptr (GTask) receiving
-      = g_task_new (self, self->driver->cancellable, on_collected, g_steal_pointer (&task));
-  g_task_set_task_data (receiving, g_new0 (guint64, 1), g_free);
-  receive (receiving, inf_lease_client_get_host_id (client), outputs->checkpoint, on_progress);
+  collect (self, inf_lease_client_get_source_id (client), outputs ? outputs->checkpoint : NULL,
+           callback, user_data);
 }
 
 /* A failure has already been recorded as a notice. */

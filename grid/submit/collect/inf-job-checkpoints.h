@@ -11,4 +11,6 @@ InfJobCheckpoints *inf_job_checkpoints_new (InfRunDriver *driver);
 void inf_job_checkpoints_serve_offer (InfJobCheckpoints *self, InfRpcCall *call);
 void inf_job_checkpoints_collect_async (InfJobCheckpoints *self, InfLeaseClient *client,
                                         GAsyncReadyCallback callback, gpointer user_data);
+void inf_job_checkpoints_collect_kept_async (InfJobCheckpoints *self, GAsyncReadyCallback callback,
+ gpointer user_data);
 gboolean inf_job_checkpoints_collect_finish (GAsyncResult *result, GError **error);

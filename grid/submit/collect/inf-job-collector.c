@@ -125,6 +125,9 @@ collect_failed (Collector *self, const GError *error)
   gboolean is_deleted
       = code == INF_ERROR_NOT_FOUND && first && !inf_peer_id_equal (&first->peer_id, event.host);
 
+  /* The outputs cannot be used, so the job must run again; see inf_rebase_outputs(). */
+  if (code == INF_ERROR_EXPIRED)
+    event.type = INF_JOB_EVENT_LISTING_FAILED;
   if ((is_away || is_deleted) && is_result_complete (self))
     {
       inf_run_driver_reply (self->driver, INF_JOB_EVENT_COLLECTED, event.host, NULL);
@@ -273,9 +276,20 @@ on_lookups_read (GObject *source, GAsyncResult *result, gpointer user_data)
       return;
     }
   clients = list_clients (self);
-  inf_lease_client_collect_async (self->client, self->driver->job->spec,
-                                  self->driver->job->findings, clients, self->driver->cancellable,
+  inf_lease_client_collect_async (self->client, self->driver->run, clients, self->driver->cancellable,
                                   on_collected, self);
+}
+
+static void
+on_kept_checkpoint_received (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  Collector *self = user_data;
+  g_autoptr (GError) error = NULL;
+
+  if (!inf_job_checkpoints_collect_finish (result, &error) && retry_checkpoint (self, error))
+    return;
+  inf_lookup_reader_run_async (self->driver, self->client, self->driver->cancellable,
+                               on_lookups_read, self);
 }
 
 static void
@@ -291,8 +305,7 @@ on_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
     }
   inf_job_driver_notify_slots (self->driver->job_driver);
   report_host_stop (self);
-  inf_lookup_reader_run_async (self->driver, self->client, self->driver->cancellable,
-                               on_lookups_read, self);
+  inf_job_checkpoints_collect_kept_async (self->checkpoints, on_kept_checkpoint_received, self);
 }
 
 /* Takes the next step, unless the job has moved on. Takes ownership of the collector. */

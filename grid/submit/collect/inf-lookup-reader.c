@@ -101,7 +101,9 @@ on_downloaded (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GBytes) lookups
       = inf_lease_client_read_finish (INF_LEASE_CLIENT (source), result, NULL);
 
-  if (!lookups || g_bytes_get_size (lookups) == 0 || !inf_run_driver_is_at (driver, reading->state))
+  /* The submitter looks at its own disk when the standby hands the run back. */
+  if (!lookups || g_bytes_get_size (lookups) == 0 || !inf_run_driver_is_at (driver, reading->state)
+      || inf_job_context_is_guest (driver->context))
     {
       finish (reading);
       return;

@@ -34,6 +34,7 @@ inf_job_driver_class_init (InfJobDriverClass *klass)
   g_signal_new ("log-grew", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 0);
   g_signal_new ("slots-changed", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 0);
   g_signal_new ("finished", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 0);
+  g_signal_new ("is-withheld", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_BOOLEAN, 0);
   G_OBJECT_CLASS (klass)->finalize = inf_job_driver_finalize;
 }
 
@@ -97,6 +98,15 @@ inf_job_driver_wants_hosts (InfJobDriver *self)
 {
   return self->job->stage == INF_JOB_STAGE_WAITING && !inf_driver_loop_is_resuming (&self->loop)
          && !self->is_suspended;
+}
+
+gboolean
+inf_job_driver_is_withheld (InfJobDriver *self)
+{
+  gboolean is_withheld = FALSE;
+
+  g_signal_emit_by_name (self, "is-withheld", &is_withheld);
+  return is_withheld;
 }
 
 static void

@@ -27,6 +27,7 @@ typedef enum
  * changes of state
  * `log-grew`: at most ten times a second
  * `slots-changed`: the job needs, acquired or released slots
+ * `is-withheld`: returns whether no run may start, because a standby may have started some
  * `finished`: the job reached its final state; emitted once
  */
 struct _InfJobDriver
@@ -55,6 +56,7 @@ gint64 inf_job_driver_get_age_us (InfJobDriver *self, const InfStateTimes *times
 gboolean inf_job_driver_knows_hosts (InfJobDriver *self, const GPtrArray *hosts);
 gboolean inf_job_driver_is_waiting (InfJobDriver *self);
 gboolean inf_job_driver_wants_hosts (InfJobDriver *self);
+gboolean inf_job_driver_is_withheld (InfJobDriver *self);
 
 void inf_job_driver_handle (InfJobDriver *self, const InfJobEvent *event);
 void inf_job_driver_notify (InfJobDriver *self, InfJobChange kind);

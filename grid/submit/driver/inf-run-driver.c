@@ -245,7 +245,7 @@ can_resume (gpointer driver)
 {
   InfRunDriver *self = driver;
 
-  return inf_job_driver_knows_hosts (self->job_driver, self->run->hosts);
+  return self->run->is_kept || inf_job_driver_knows_hosts (self->job_driver, self->run->hosts);
 }
 
 static const InfDriverLoopFuncs funcs

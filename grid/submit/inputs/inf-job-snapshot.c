@@ -786,6 +786,48 @@ inf_job_snapshot_copy_large_files (const InfJobSnapshot *snapshot, const InfJobC
   return TRUE;
 }
 
+/**
+ * inf_job_snapshot_detach:
+ * @content_dir: (nullable): the directory of the store that has all of its software
+ * @error: as for inf_message_decode()
+ *
+ * Removes all that refers to the submitter's disk, and all that only its result needs. A standby
+ * does this again, so that a snapshot cannot make it read a file of its own.
+ */
+gboolean
+inf_job_snapshot_detach (InfJobSnapshot *snapshot, const char *content_dir, GError **error)
+{
+  char ***lists[] = { &snapshot->sent_paths, &snapshot->hidden_names, &snapshot->shell_scripts,
+                      &snapshot->software_changes };
+
+  for (guint i = 0; i < G_N_ELEMENTS (lists); i++)
+    inf_set_strv (lists[i], g_new0 (char *, 1));
+  g_ptr_array_set_size (snapshot->large_files, 0);
+  g_ptr_array_set_size (snapshot->folders, 0);
+  g_ptr_array_set_size (snapshot->old_lists, 0);
+  g_ptr_array_set_size (snapshot->notices, 0);
+  g_clear_pointer (&snapshot->project_files, g_bytes_unref);
+  g_clear_pointer (&snapshot->saved_software, g_bytes_unref);
+  g_clear_pointer (&snapshot->task_values, g_bytes_unref);
+  g_clear_pointer (&snapshot->software, inf_record_unref);
+  if (!snapshot->software_fields)
+    {
+      snapshot->manifest = (InfObject){ 0 };
+      return TRUE;
+    }
+
+  g_autoptr (InfSoftware) software
+      = inf_message_decode (&inf_software_type, snapshot->software_fields, error);
+  if (!software)
+    return FALSE;
+  g_clear_pointer (&software->origins, g_bytes_unref);
+  g_ptr_array_set_size (software->notices, 0);
+  inf_set_string (&software->content_dir, g_strdup (content_dir));
+  g_bytes_unref (snapshot->software_fields);
+  snapshot->software_fields = inf_message_encode (&inf_software_type, software);
+  return TRUE;
+}
+
 /* Returns: (transfer full): the snapshot for this node's job store; it contains local paths */
 GBytes *
 inf_job_snapshot_encode (const InfJobSnapshot *snapshot)

@@ -299,6 +299,7 @@ inf_job_take_cost (InfJob *job, InfRun *run)
 
       /* Only a held lease is needed, and these would fill the record after many runs. */
       g_clear_pointer (&host->signed_lease, g_bytes_unref);
+      g_clear_pointer (&host->ticket, g_bytes_unref);
       if (inf_run_is_batch (run))
         add_batch_host (job, host, run->batch.number);
       else
@@ -307,4 +308,11 @@ inf_job_take_cost (InfJob *job, InfRun *run)
         warn_of_missing_bill (job, host);
     }
   prune_past_hosts (job);
+}
+
+/* Adds what @host has cost in a run that the job does not use. */
+void
+inf_job_add_cost (InfJob *job, const InfJobHost *host)
+{
+  add_batch_host (job, host, 0);
 }

@@ -49,6 +49,15 @@ clear_peers (const InfField *field, gpointer member)
 
 static const InfFieldType peers_type = { "ay", pack_peers, unpack_peers, clear_peers, init_peers };
 
+static const InfField rebase_fields[] = {
+  { "path", INF_STRING (InfRebase, path) },
+  { "from", INF_RECORD (InfRebase, from, inf_object_type) },
+  { "to", INF_RECORD (InfRebase, to, inf_object_type) },
+  { "more-lines", INF_BOOLEAN (InfRebase, has_more_lines) },
+};
+
+const InfRecordType inf_rebase_type = { "rebase", INF_FIELDS (InfRebase, rebase_fields) };
+
 static const InfField run_fields[] = {
   { "id", INF_FIXED_BYTES (InfRun, id) },
   { "state", INF_UINT32 (InfRun, state), .max = INF_JOB_N_STATES - 1 },
@@ -106,6 +115,14 @@ static const InfField run_fields[] = {
   { "missed-hosts", INF_STRV (InfRun, misses.hosts) },
   { "tolerated-paths", INF_STRV (InfRun, misses.tolerated_paths) },
   { "notices", INF_NOTICES (InfRun, notices) },
+  { "public-id", INF_FIXED_BYTES (InfRun, public_id), .flags = INF_FIELD_OPTIONAL },
+  { "foreign", INF_BOOLEAN (InfRun, is_foreign), .flags = INF_FIELD_OPTIONAL },
+  { "kept", INF_BOOLEAN (InfRun, is_kept), .flags = INF_FIELD_OPTIONAL },
+  { "keeper", INF_FIXED_BYTES (InfRun, keeper), .flags = INF_FIELD_OPTIONAL },
+  { "kept-checkpoint", INF_BYTES (InfRun, kept_checkpoint), .flags = UNSET | INF_FIELD_OPTIONAL },
+  { "rebases", INF_LIST (InfRun, rebases, inf_rebase_type), .max = G_MAXINT32,
+    .flags = INF_FIELD_OPTIONAL },
+  { "prior", INF_UINT32 (InfRun, batch.n_prior), .flags = INF_FIELD_OPTIONAL },
 };
 
 static gboolean
@@ -123,7 +140,11 @@ check_run (gpointer record, GError **error)
 void
 inf_run_attach (InfRun *run, const InfJob *job, const guint8 id[INF_JOB_ID_SIZE_BYTES])
 {
+  static const guint8 unset[INF_JOB_ID_SIZE_BYTES];
+
   memmove (run->id, id, sizeof run->id);
+  if (memcmp (run->public_id, unset, sizeof unset) == 0)
+    memcpy (run->public_id, run->id, sizeof run->id);
   run->id_text = inf_base32_encode (run->id, sizeof run->id);
   run->job = job;
   run->deadline_us = G_MAXINT64;
@@ -237,6 +258,8 @@ static const InfField fields[] = {
   { "steps-summary", INF_RECORD (InfJob, tasks.steps, inf_array_view_type) },
   { "old-result", INF_BOOLEAN (InfJob, has_old_result) },
   { "restart-cause", INF_CAUSE (InfJob, retries.restart) },
+  { "adopted-leases", INF_BYTES (InfJob, adopted_leases), .flags = UNSET | INF_FIELD_OPTIONAL },
+  { "salvaged", INF_BOOLEAN (InfJob, is_salvaged), .flags = INF_FIELD_OPTIONAL },
 };
 
 static gboolean

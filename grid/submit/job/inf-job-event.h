@@ -94,6 +94,7 @@ typedef enum
   INF_JOB_EVENT_DEPENDENCY, /* obstacle: why a held job waits or fails; no cause releases it */
   INF_JOB_EVENT_NO_HOSTS,   /* obstacle: why there is no plan, also while the job is queued */
   INF_JOB_EVENT_PLANNED,    /* run: it has hosts, and joins the job's runs unless it is refused */
+  INF_JOB_EVENT_ADOPTED,    /* run: another node has launched it; see inf_shared_run_adopt() */
   INF_JOB_EVENT_RUN_ENDED,  /* run */
   INF_JOB_EVENT_TASKS_STARTED,  /* an array no longer waits for hosts */
   INF_JOB_EVENT_TASKS_FAILED,   /* obstacle: why no more tasks may start */
@@ -105,6 +106,7 @@ typedef enum
   /* For runs. */
   INF_JOB_EVENT_NODE_STOPPING,     /* because: the node will resume the job when it restarts */
   INF_JOB_EVENT_NODE_FAILED,       /* reason: a local failure, such as a full disk */
+  INF_JOB_EVENT_NEEDS_SUBMITTER,   /* a standby cannot give the program what it asks for */
   INF_JOB_EVENT_TRANSFER_PROGRESS, /* transfer: restarts the timeout of the run's state */
   INF_JOB_EVENT_REPORTED,          /* report: the program printed report lines */
   INF_JOB_EVENT_USAGE,             /* host, usage */

@@ -24,6 +24,7 @@ static const InfField fields[] = {
   { "sent-outputs", INF_BOOLEAN (InfJobHost, has_sent_outputs), .flags = INF_FIELD_OPTIONAL },
   { "gpu-model", INF_STRING (InfJobHost, gpu_model),
     .flags = INF_FIELD_NULLABLE | INF_FIELD_OPTIONAL },
+  { "ticket", INF_BYTES (InfJobHost, ticket), .flags = INF_FIELD_NULLABLE | INF_FIELD_OPTIONAL },
 };
 
 void

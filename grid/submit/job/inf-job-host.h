@@ -72,6 +72,7 @@ typedef struct
  * @seen_unix_us: when the host last reported on the program, or 0
  * @has_sent_outputs: whether its final outputs were downloaded
  * @served_us: the running time that the host has reported; not saved
+ * @ticket: (nullable): lets this node read the lease of a foreign run
  *
  * A host of one run. Only the state machine modifies it.
  */
@@ -98,6 +99,7 @@ typedef struct
   gint64 seen_unix_us;
   gboolean has_sent_outputs;
   gint64 served_us;
+  GBytes *ticket;
   InfNetworkUse network;
   InfJobHostStateData in_state;
 } InfJobHost;

@@ -3,6 +3,8 @@
 #include "common/inf-sanitize.h"
 #include "libinfinity/spec/inf-time-limit.h"
 
+#include <string.h>
+
 /* The accessors of a job, which its runs use too. The state machine is in inf-job.c. */
 
 #define MAX_REASON_BYTES 2500
@@ -306,4 +308,30 @@ inf_job_is_near_time_limit (const InfJob *job)
    */
   const InfJobHost *first_host = run->hosts->pdata[0];
   return inf_time_limit_is_near (job->spec->time_limit_us, job->kept_us + first_host->served_us);
+}
+
+/* Returns whether the job has handled the standby's run whose first lease is @lease_id. */
+gboolean
+inf_job_has_adopted (const InfJob *job, const guint8 lease_id[INF_LEASE_ID_SIZE_BYTES])
+{
+  for (gsize at = 0; job->adopted_leases; at += INF_LEASE_ID_SIZE_BYTES)
+    {
+      const guint8 *id = g_bytes_get_region (job->adopted_leases, INF_LEASE_ID_SIZE_BYTES, at, 1);
+
+      if (!id)
+        break;
+      if (memcmp (id, lease_id, INF_LEASE_ID_SIZE_BYTES) == 0)
+        return TRUE;
+    }
+  return FALSE;
+}
+
+void
+inf_job_note_adopted (InfJob *job, const guint8 lease_id[INF_LEASE_ID_SIZE_BYTES])
+{
+  GByteArray *ids
+      = job->adopted_leases ? g_bytes_unref_to_array (job->adopted_leases) : g_byte_array_new ();
+
+  g_byte_array_append (ids, lease_id, INF_LEASE_ID_SIZE_BYTES);
+  job->adopted_leases = g_byte_array_free_to_bytes (ids);
 }

@@ -18,7 +18,9 @@
  *  - A job is done once its result is on disk. If that cannot be written, the job fails but retains
  *    the downloaded output files, so that saving can be retried.
  *  - The user can send a job that has failed or was cancelled back to the start.
- *  - A refused lease leads to a new run. A lost host also starts a new attempt. */
+ *  - A refused lease leads to a new run. A lost host also starts a new attempt.
+ *  - A WAITING job, or an ACTIVE array, can adopt a run that another node has launched. So can a
+ *    job that has ENDED. It is then *salvaged*: it saves the run's outputs, and ends as before. */
 
 #define PLAN_TIMEOUT_US (15 * G_USEC_PER_SEC)
 #define MAX_QUEUED_US (7 * G_TIME_SPAN_DAY)
@@ -326,6 +328,32 @@ activate (Transition *transition)
   enter (transition, INF_JOB_STAGE_ACTIVE, FALSE);
 }
 
+static void
+adopt_run (Transition *transition, InfRun *run)
+{
+  InfJob *job = transition->job;
+
+  if (job->stage == INF_JOB_STAGE_ENDED)
+    {
+      job->is_salvaged = TRUE;
+      enter (transition, INF_JOB_STAGE_ACTIVE, FALSE);
+    }
+  else if (job->stage == INF_JOB_STAGE_WAITING)
+    activate (transition);
+  else if (job->stage != INF_JOB_STAGE_ACTIVE || !inf_run_is_batch (run))
+    return;
+  inf_job_note_adopted (job, ((InfJobHost *)run->hosts->pdata[0])->lease_id);
+  g_ptr_array_add (job->runs, inf_record_ref (run));
+  job->n_runs = run->number;
+  inf_job_update_task_hosts (job);
+  /* The job counts its time from the launch of the run, which may be hours ago. */
+  InfStateTimes *running = &job->state_times[INF_JOB_RUNNING];
+  transition->state = inf_job_get_state (job);
+  if (inf_run_is_batch (run))
+    running->began_unix_us
+        = MIN (running->began_unix_us, run->state_times[INF_JOB_RUNNING].began_unix_us);
+}
+
 /* Starts @run as the job's only one, if its hosts are acceptable. */
 static void
 check_plan (Transition *transition, InfRun *run)
@@ -460,7 +488,7 @@ end_only_run (Transition *transition, InfRun *run)
   if (run->is_metered || outcome == INF_JOB_OUTCOME_RETRY)
     job->queue_deadline_us = 0;
 
-  if (!inf_job_outcome_leads_to_run (outcome))
+  if (!inf_job_outcome_leads_to_run (outcome) && !job->is_salvaged)
     end_job (transition, outcome, run->error_code, run->cause);
   else if (job->outcome != INF_JOB_OUTCOME_NONE)
     end_job (transition, job->outcome, job->error_code, job->cause);
@@ -680,8 +708,9 @@ reopen (Transition *transition)
     detach (job);
   if (inf_cause_is (job->cause, INF_CAUSE_TIME_LIMIT))
     job->kept_us = 0;
-  if (!job->awaits_release)
+  if (!job->awaits_release || job->is_salvaged)
     job->attempt++;
+  job->is_salvaged = FALSE;
   job->ended_unix_us = 0;
   memset (job->state_times, 0, sizeof job->state_times);
   inf_record_clear (&inf_job_delivery_type, &job->delivery);
@@ -720,6 +749,8 @@ dispatch (Transition *transition, const InfJobEvent *event)
     inf_job_set_blocked (job, event->reason);
   else if (event->type == INF_JOB_EVENT_RETRY_REQUESTED)
     retry (transition);
+  else if (event->type == INF_JOB_EVENT_ADOPTED)
+    adopt_run (transition, event->run);
   else if (event->type == INF_JOB_EVENT_EXTENDED)
     extend (job, event->limit_us);
   else if (job->stage <= INF_JOB_STAGE_WAITING)

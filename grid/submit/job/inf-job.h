@@ -145,6 +145,9 @@ struct _InfJob
   guint n_merged_outputs;  /* the files that are lost if its result folder is deleted */
   gboolean has_old_result; /* from 0.11.0 or earlier, so that no run may add to it */
   InfJobDelivery delivery;
+
+  GBytes *adopted_leases; /* the id of the first lease of each run that a standby has handed back */
+  gboolean is_salvaged;   /* it had ended, and only saves such runs, without delivering them */
 };
 
 /* The stored forms. They omit the spec, and the members that are not needed after a restart. */
@@ -179,6 +182,8 @@ void inf_job_note_read_stdin (InfJob *job);
 gboolean inf_job_needs_stdin (const InfJob *job);
 void inf_job_set_uses_mpi (InfJob *job, gboolean uses_mpi);
 void inf_job_shift_times (InfJob *job, gint64 jump_us);
+gboolean inf_job_has_adopted (const InfJob *job, const guint8 lease_id[INF_LEASE_ID_SIZE_BYTES]);
+void inf_job_note_adopted (InfJob *job, const guint8 lease_id[INF_LEASE_ID_SIZE_BYTES]);
 gboolean inf_job_can_extend (const InfJob *job);
 gboolean inf_job_is_near_time_limit (const InfJob *job);
 GPtrArray *inf_job_handle (InfJob *job, gint64 now_us, gint64 unix_us, const InfJobEvent *event);
@@ -190,6 +195,7 @@ guint64 inf_job_spec_quote (const InfJobSpec *spec, guint64 rate_ucredits, gint6
 void inf_job_renew_quote (InfJob *job, guint64 quote_ucredits);
 guint64 inf_job_get_budget_ucredits (const InfJob *job);
 gboolean inf_job_pauses_for_credits (const InfJob *job);
+void inf_job_add_cost (InfJob *job, const InfJobHost *host);
 
 gboolean inf_job_needs_inputs (const InfJob *job);
 gboolean inf_job_needs_outputs (const InfJob *job);

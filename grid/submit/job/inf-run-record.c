@@ -311,3 +311,13 @@ inf_run_set_progress (InfRun *run, double progress)
 {
   run->program.progress = progress;
 }
+
+/* Makes @keeper reply in place of the hosts from now on. @checkpoint may be %NULL. */
+void
+inf_run_set_keeper (InfRun *run, const InfPeerId *keeper, GBytes *checkpoint)
+{
+  run->is_kept = TRUE;
+  run->keeper = *keeper;
+  g_bytes_unref (run->kept_checkpoint);
+  run->kept_checkpoint = checkpoint ? g_bytes_ref (checkpoint) : NULL;
+}

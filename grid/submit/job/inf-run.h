@@ -70,6 +70,7 @@ typedef struct
  * @expected_slice_us: an estimate, for the hosts' waitlists, of how long the batch keeps its slots
  *   while other jobs wait. It does not decide when the slice ends
  * @list: two NUL-terminated strings for each task: its index, and the value of {}; not saved
+ * @n_prior: on a standby, how many of the first tasks the submitter has committed
  * @n_allowed: the runner starts only this many tasks, from the start of the list
  * @ends_slice: whether it should start no further task while this node is online; not saved
  * @skipped: (nullable): a guint32 for each place in the list, from 0, whose task is no longer
@@ -85,6 +86,7 @@ typedef struct
   guint64 task_limit_us;
   gint64 expected_slice_us;
   GBytes *list;
+  guint n_prior;
 
   guint n_allowed;
   gboolean ends_slice;
@@ -114,10 +116,31 @@ typedef struct
 } InfProgramStatus;
 
 /**
+ * InfRebase:
+ * @from: the version of the input @path that a standby gave a run
+ * @to: this node's version, which has the same lines in another order, and maybe more
+ * @has_more_lines: whether it has more
+ */
+typedef struct
+{
+  char *path;
+  InfObject from;
+  InfObject to;
+  gboolean has_more_lines;
+} InfRebase;
+
+extern const InfRecordType inf_rebase_type;
+
+/**
  * InfRun:
  * @job: must outlive the run
- * @id: names the run on its hosts, and its files in the job store. Successive runs of a plain job
- *   share the job's id, and @number tells them apart
+ * @id: names the run's files in the job store. Successive runs of a plain job share the job's id,
+ *   and @number tells them apart
+ * @public_id: names the run on its hosts. It is @id, unless a standby has started the run
+ * @is_foreign: whether another node has started it, and pays and closes its leases
+ * @keeper: if @is_kept, the standby that has a copy of the ended leases, and replies for the hosts
+ * @kept_checkpoint: (nullable): the signed checkpoint that @keeper has
+ * @rebases: (element-type InfRebase): apply to the outputs when they are downloaded
  * @batch: written by grid/submit/array/; empty if the run has the only task of a plain job
  * @log: of a batch. The runs of a plain job write to the job's log
  * @notices: any module may add to them, and to @misses
@@ -130,6 +153,12 @@ struct _InfRun
   const InfJob *job;
   guint8 id[INF_JOB_ID_SIZE_BYTES];
   char *id_text;
+  guint8 public_id[INF_JOB_ID_SIZE_BYTES];
+  gboolean is_foreign;
+  gboolean is_kept;
+  InfPeerId keeper;
+  GBytes *kept_checkpoint;
+  GPtrArray *rebases;
   guint number;
   guint attempt;
   InfJobBatch batch;
@@ -187,6 +216,7 @@ InfRun *inf_run_new (const InfJob *job);
 InfRun *inf_run_new_batch (const guint8 id[INF_JOB_ID_SIZE_BYTES], const InfJob *array,
                            guint number, const GArray *positions, gint64 limit_us);
 void inf_run_set_plan (InfRun *run, const GPtrArray *hosts, gint64 funded_us);
+void inf_run_set_keeper (InfRun *run, const InfPeerId *keeper, GBytes *checkpoint);
 gboolean inf_run_is_active (const InfRun *run);
 char *inf_run_get_array_id (const InfRun *run);
 gboolean inf_run_is_batch (const InfRun *run);

@@ -22,10 +22,11 @@ grid_job_lib = static_library('inf-grid-job',
   'inf-run.c',
   'inf-script-changes.c',
   'inf-sent-files.c',
+  'inf-shared-run.c',
   'inf-state-times.c',
   c_pch: '../../..' / gio_pch,
-  dependencies: grid_detect_dep)
+  dependencies: [grid_detect_dep, grid_lease_dep])
 
 grid_job_dep = declare_dependency(
   link_with: grid_job_lib,
-  dependencies: grid_detect_dep)
+  dependencies: [grid_detect_dep, grid_lease_dep])

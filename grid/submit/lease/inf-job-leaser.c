@@ -1,5 +1,6 @@
 #include "grid/submit/lease/inf-job-leaser.h"
 
+#include "common/inf-base32.h"
 #include "common/inf-db.h"
 #include "grid/lease/inf-price.h"
 #include "grid/submit/inputs/inf-job-needs.h"
@@ -80,11 +81,22 @@ planned_host (InfJobLeaser *self, const InfPeerId *id)
   return NULL;
 }
 
+/* Returns: (transfer full) (nullable): the id under which the ledger lists all of a guest's leases */
+static char *
+dup_guest_id (const InfJobContext *context)
+{
+  if (!inf_job_context_is_guest (context))
+    return NULL;
+  return inf_base32_encode (inf_lease_get_terms (context->standby_lease)->lease_id,
+                            INF_LEASE_ID_SIZE_BYTES);
+}
+
 /* Reserves the credits for a granted lease before the job continues, so that another job cannot
  * spend them. */
 static gboolean
 escrow (InfJobLeaser *self, InfLeaseClient *client, GError **error)
 {
+  const InfJobContext *context = self->driver->context;
   InfLease *lease = inf_lease_client_get_lease (client);
   const InfLeaseTerms *terms = inf_lease_get_terms (lease);
   const InfPeerId *host = inf_lease_client_get_host_id (client);
@@ -99,11 +111,14 @@ escrow (InfJobLeaser *self, InfLeaseClient *client, GError **error)
   held.number = terms->number;
   held.price_ucredits = terms->price_ucredits;
   held.name = self->driver->job->name;
-  held.array_id = inf_run_get_array_id (self->driver->run);
+  g_autofree char *guest_id = dup_guest_id (context);
+  held.array_id = guest_id ?: inf_run_get_array_id (self->driver->run);
   held.amount_ucredits = MIN (
       planned->escrow_ucredits,
       inf_price_cost (planned->price_ucredits, inf_price_served_ms (self->driver->run->funded_us)));
-  return inf_ledger_escrow (self->driver->context->ledger, &held, 1, g_get_real_time (), error);
+  if (guest_id && held.amount_ucredits > inf_job_context_get_balance (context))
+    return inf_error_set (error, INF_ERROR_NO_CREDITS, "the prepaid credits are used up");
+  return inf_ledger_escrow (context->ledger, &held, 1, g_get_real_time (), error);
 }
 
 /* Reserves the credits for a granted lease and reports the lease to the job. Returns
@@ -315,10 +330,12 @@ close_one (InfJobLeaser *self, const InfJobHost *host)
       inf_lease_client_close_async (client, on_closed, call_new (self, client));
       return;
     }
-  if (has_lease_id (host))
+  if (self->driver->run->is_foreign)
+    g_debug ("the lease on %s is left to the node that pays it", host->name);
+  else if (has_lease_id (host))
     inf_lease_client_release (self->driver->context, &host->peer_id, host->lease_id);
   else
-    inf_lease_client_release_unknown (self->driver->context, &host->peer_id, self->driver->run->id);
+    inf_lease_client_release_unknown (self->driver->context, &host->peer_id, self->driver->run->public_id);
   inf_run_driver_reply_later (self->driver, INF_JOB_EVENT_SETTLED, &host->peer_id, NULL);
 }
 

@@ -29,6 +29,9 @@ read_bill (InfLeaseClient *self, InfBill *ret_bill)
 static guint64
 decide_amount (InfLeaseClient *self, const InfBill *bill)
 {
+  /* The job only shows what the other node pays. */
+  if (self->is_foreign)
+    return bill ? bill->amount_ucredits : inf_lease_client_get_spent_ucredits (self);
   /* A host that has stopped without a bill never got a voucher, and accepts none now. If it lies,
    * its record corrects the ledger. */
   if (self->is_stopped && !self->bill)
@@ -47,9 +50,10 @@ record_settlement (InfLeaseClient *self, guint64 *ret_paid_ucredits, GError **er
   guint64 limit_ms = (guint64)inf_lease_get_time_limit_us (self->lease) / 1000;
   guint64 served_ms = has_bill ? MIN (bill.served_ms, limit_ms) : self->payments.served_ms;
 
-  inf_ledger_count_used_time (self->context->ledger, inf_lease_get_terms (self->lease), served_ms,
-                              g_get_real_time ());
-  if (inf_lease_get_terms (self->lease)->price_ucredits > 0
+  if (!inf_job_context_is_guest (self->context))
+    inf_ledger_count_used_time (self->context->ledger, inf_lease_get_terms (self->lease), served_ms,
+                                g_get_real_time ());
+  if (inf_lease_get_terms (self->lease)->price_ucredits > 0 && !self->is_foreign
       && !inf_ledger_settle_paid (self->context->ledger, inf_lease_client_get_lease_id (self),
                                   amount_ucredits, g_get_real_time (), error))
     return FALSE;
@@ -101,8 +105,11 @@ settle (GTask *task)
         g_task_return_error (task, error);
       return;
     }
-  inf_lease_client_call (g_object_ref (task), &inf_method_lease_close,
-                         inf_lease_client_get_lease_id (self), on_closed);
+  if (self->is_foreign)
+    g_task_return_boolean (task, TRUE);
+  else
+    inf_lease_client_call (g_object_ref (task), &inf_method_lease_close,
+                           inf_lease_client_get_lease_id (self), on_closed);
 }
 
 static void
@@ -131,6 +138,9 @@ inf_lease_client_close_async (InfLeaseClient *client, GAsyncReadyCallback callba
   g_autoptr (GTask) task = g_task_new (client, NULL, callback, user_data);
 
   g_task_set_task_data (task, g_new0 (guint64, 1), g_free);
+  /* Only the host can close a lease of this node. */
+  if (!client->is_foreign)
+    client->is_kept = FALSE;
   if (client->bill || !(client->is_restored || client->payments.schedule.covers_ms > 0))
     settle (task);
   else
@@ -164,7 +174,7 @@ remember_free_lease (InfLeaseClient *self)
   InfLedgerEscrow escrow
       = { .host = *inf_lease_client_get_host_id (self), .name = self->host_name };
 
-  if (terms->price_ucredits > 0 || terms->advance_us <= INF_LEASE_ADVANCE_US)
+  if (terms->price_ucredits > 0 || terms->advance_us <= INF_LEASE_ADVANCE_US || self->is_foreign)
     return;
   memcpy (escrow.lease_id, terms->lease_id, sizeof escrow.lease_id);
   memcpy (escrow.job_id, terms->job_id, sizeof escrow.job_id);

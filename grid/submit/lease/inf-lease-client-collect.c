@@ -3,6 +3,8 @@
 #include "common/inf-error.h"
 #include "grid/lease/inf-stored-list.h"
 #include "grid/lease/inf-tree-download.h"
+#include "grid/submit/job/inf-job.h"
+#include "grid/submit/result/inf-rebase.h"
 #include "results/inf-output-filter.h"
 
 #include <string.h>
@@ -25,6 +27,8 @@ typedef struct
   InfTreeDownload *download;
   const InfJobSpec *spec;
   const InfJobFindings *findings;
+  GPtrArray *rebases;
+  gboolean must_sync;
   InfLeaseOutputs *outputs; /* the host's reply */
   GPtrArray *all_clients;   /* InfLeaseClient for each of the job's hosts */
   gint64 deadline_us;       /* monotonic time limit for other hosts' lists */
@@ -43,11 +47,12 @@ collect_free (Collect *collect)
   inf_store_pins_free (collect->synced);
   inf_job_spec_unref (collect->spec);
   inf_job_findings_unref (collect->findings);
+  g_ptr_array_unref (collect->rebases);
   inf_record_unref (collect->outputs);
   g_ptr_array_unref (collect->all_clients);
   inf_file_list_unref (collect->wanted);
   inf_file_list_unref (collect->unmatched);
-  g_object_unref (collect->download);
+  g_clear_object (&collect->download);
   inf_store_unref (collect->store);
   g_free (collect);
 }
@@ -114,14 +119,17 @@ choose (gpointer data, InfCopy *copy, GError **ret_error)
 }
 
 static gboolean
-sync_files (gpointer data, InfCopy *copy, GError **error)
+finish_files (gpointer data, InfCopy *copy, GError **error)
 {
   Collect *collect = data;
 
   collect->synced = inf_tree_download_steal_pins (collect->download);
   /* A peer must send every object that it could not download, even if this node has it. */
   inf_store_pins_grant (collect->synced, &collect->host_id);
-  return inf_store_pins_sync (collect->synced, error);
+  if (!inf_rebase_outputs (collect->rebases, collect->wanted->files, collect->store, collect->synced,
+                           error))
+    return FALSE;
+  return !collect->must_sync || inf_store_pins_sync (collect->synced, error);
 }
 
 static gboolean
@@ -146,10 +154,19 @@ fetch_when_decided (gpointer user_data)
       inf_file_list_unref (collect->wanted);
       collect->wanted = g_steal_pointer (&collect->unmatched);
     }
+  gboolean is_refused = FALSE;
+  g_signal_emit_by_name (g_task_get_source_object (task), "refuses-outputs", collect->wanted->files,
+                         &is_refused);
+  if (is_refused)
+    {
+      g_task_return_new_error (task, INF_ERROR, INF_ERROR_TOO_LARGE, "no space for the outputs");
+      return G_SOURCE_REMOVE;
+    }
   if (!collect->is_running)
     inf_tree_download_watch (collect->download, on_progress, task);
   inf_tree_download_add_tree (collect->download, collect->wanted->files);
-  inf_tree_download_run_async (collect->download, collect->is_running ? sync_files : NULL,
+  gboolean has_more_work = collect->must_sync || collect->rebases->len > 0;
+  inf_tree_download_run_async (collect->download, has_more_work ? finish_files : NULL,
                                g_task_get_cancellable (task), on_fetched, g_object_ref (task));
   return G_SOURCE_REMOVE;
 }
@@ -191,6 +208,10 @@ on_outputs (GObject *source, GAsyncResult *result, gpointer user_data)
       g_task_return_error (task, as_list_error (error));
       return;
     }
+  /* The keeper may have changed since the call began. */
+  collect->host_id = *inf_lease_client_get_source_id (self);
+  collect->download = inf_tree_download_new (self->context->files, collect->store,
+                                             &collect->host_id, NULL, collect);
   GBytes **statement = collect->is_running ? &collect->statement : &self->statement;
   g_bytes_unref (*statement);
   *statement = g_bytes_ref (reply->data);
@@ -203,7 +224,7 @@ on_outputs (GObject *source, GAsyncResult *result, gpointer user_data)
 /**
  * inf_lease_client_collect_async:
  * @client: a client whose host has stopped the job
- * @spec: selects the wanted outputs
+ * @run: that of the lease; its job selects the wanted outputs
  * @all_clients: (element-type InfLeaseClient) (nullable): all of the job's clients that are
  *   collecting; %NULL to get the last savepoint of a batch that keeps running
  * @cancellable: (nullable)
@@ -212,8 +233,7 @@ on_outputs (GObject *source, GAsyncResult *result, gpointer user_data)
  * exists.
  */
 void
-inf_lease_client_collect_async (InfLeaseClient *client, const InfJobSpec *spec,
-                                const InfJobFindings *findings, GPtrArray *all_clients,
+inf_lease_client_collect_async (InfLeaseClient *client, const InfRun *run, GPtrArray *all_clients,
                                 GCancellable *cancellable, GAsyncReadyCallback callback,
                                 gpointer user_data)
 {
@@ -221,13 +241,12 @@ inf_lease_client_collect_async (InfLeaseClient *client, const InfJobSpec *spec,
   Collect *collect = g_new0 (Collect, 1);
 
   collect->store = inf_store_ref (client->context->store);
-  collect->download = inf_tree_download_new (client->context->files, collect->store,
-                                             &client->host_id, NULL, collect);
-  collect->spec = inf_job_spec_ref (spec);
-  collect->findings = inf_job_findings_ref (findings);
+  collect->spec = inf_job_spec_ref (run->job->spec);
+  collect->findings = inf_job_findings_ref (run->job->findings);
+  collect->rebases = g_ptr_array_ref (run->rebases);
   collect->all_clients = all_clients ? g_ptr_array_ref (all_clients) : g_ptr_array_new ();
   collect->is_running = !all_clients;
-  collect->host_id = client->host_id;
+  collect->must_sync = collect->is_running || inf_job_context_is_guest (client->context);
   g_task_set_task_data (task, collect, (GDestroyNotify)collect_free);
   if (all_clients)
     inf_lease_client_start_polling (client);

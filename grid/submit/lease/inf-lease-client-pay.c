@@ -39,7 +39,7 @@ accrue (InfLeaseClient *self)
   };
 
   memcpy (accrual.lease_id, terms->lease_id, sizeof accrual.lease_id);
-  if (terms->price_ucredits > 0)
+  if (terms->price_ucredits > 0 && !self->is_foreign)
     inf_ledger_accrue (self->context->ledger, &accrual);
 }
 
@@ -123,7 +123,9 @@ pay_if_due (gpointer client)
   gboolean waits_for_resume = is_suspended (self) && schedule->advance_us <= INF_LEASE_ADVANCE_US;
   if (!waits_for_resume)
     inf_voucher_schedule_renew (schedule, now_us);
-  if (schedule->is_unacknowledged || self->payments.sent_funded_ms < schedule->funded_ms)
+  if (self->is_foreign || self->is_kept)
+    schedule->is_unacknowledged = FALSE;
+  else if (schedule->is_unacknowledged || self->payments.sent_funded_ms < schedule->funded_ms)
     send_voucher (self);
   else if (!waits_for_resume)
     pay_later (self, inf_voucher_schedule_get_due_us (schedule) - now_us);
@@ -206,7 +208,8 @@ inf_lease_client_note_followed (InfLeaseClient *client, const InfLeaseFollowed *
   InfLeasePayments *payments = &client->payments;
 
   guint64 served_ms = MIN (reply->served_ms, payments->schedule.covers_ms);
-  if (served_ms / COUNT_INTERVAL_MS > payments->served_ms / COUNT_INTERVAL_MS)
+  if (served_ms / COUNT_INTERVAL_MS > payments->served_ms / COUNT_INTERVAL_MS
+      && !inf_job_context_is_guest (client->context))
     inf_ledger_count_used_time (client->context->ledger, inf_lease_get_terms (client->lease),
                                 served_ms, g_get_real_time ());
   payments->reported_us = g_get_monotonic_time ();

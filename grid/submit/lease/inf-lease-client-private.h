@@ -48,6 +48,10 @@ struct _InfLeaseClient
   gboolean is_sending_status;  /* a status request is pending */
   InfLeaseStatus *next_status; /* to send after that request, or NULL */
   gboolean is_restored;        /* the lease dates from before this node restarted */
+  gboolean is_foreign;         /* another node pays and closes it */
+  GBytes *ticket;              /* admits this node to a foreign lease, or NULL */
+  gboolean is_kept;            /* @keeper replies in place of the host */
+  InfPeerId keeper;
   guint64 signed_ucredits;
   InfNetworkUse network;
   InfResourceUse resources;

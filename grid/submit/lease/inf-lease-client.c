@@ -20,6 +20,7 @@ inf_lease_client_finalize (GObject *object)
   g_clear_handle_id (&self->payments.timer, g_source_remove);
   g_clear_pointer (&self->lease, inf_lease_unref);
   g_clear_pointer (&self->bill, g_bytes_unref);
+  g_clear_pointer (&self->ticket, g_bytes_unref);
   g_clear_pointer (&self->statement, g_bytes_unref);
   g_clear_pointer (&self->host_name, g_free);
   g_clear_pointer (&self->fault.cause, inf_record_unref);
@@ -38,6 +39,10 @@ inf_lease_client_class_init (InfLeaseClientClass *klass)
                 G_TYPE_NONE, 1, G_TYPE_POINTER);
   g_signal_new ("payment-failed", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
                 G_TYPE_NONE, 1, G_TYPE_STRING);
+  g_signal_new ("replied", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 3, G_TYPE_POINTER, G_TYPE_POINTER, G_TYPE_POINTER);
+  g_signal_new ("refuses-outputs", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_BOOLEAN, 1, G_TYPE_POINTER);
 }
 
 static void
@@ -153,8 +158,8 @@ inf_lease_client_call (GTask *task, const InfRpcMethod *method, gconstpointer re
 {
   InfLeaseClient *self = g_task_get_source_object (task);
 
-  inf_rpc_call_async (self->context->links, &self->host_id, method, request,
-                      g_task_get_cancellable (task), callback, task);
+  inf_lease_client_rpc_async (self, method, request, 0, g_task_get_cancellable (task), callback,
+                              task);
 }
 
 /* Like inf_rpc_call_finish(), but completes @task with the error if the call failed. */
@@ -201,9 +206,9 @@ poll_progress (gpointer user_data)
 {
   InfLeaseClient *self = user_data;
 
-  if (!self->is_polling)
-    inf_rpc_call_async (self->context->links, &self->host_id, &inf_method_lease_progress,
-                        inf_lease_client_get_lease_id (self), NULL, on_polled, g_object_ref (self));
+  if (!self->is_polling && !self->is_kept)
+    inf_lease_client_rpc_async (self, &inf_method_lease_progress,
+                        inf_lease_client_get_lease_id (self), 0, NULL, on_polled, g_object_ref (self));
   self->is_polling = TRUE;
   return G_SOURCE_CONTINUE;
 }
@@ -482,8 +487,7 @@ inf_lease_client_send_status (InfLeaseClient *client, double progress, const cha
     return;
   client->is_sending_status = TRUE;
   memcpy (status.lease_id, inf_lease_client_get_lease_id (client), sizeof status.lease_id);
-  inf_rpc_call_async (client->context->links, &client->host_id, &inf_method_job_status, &status,
-                      NULL, on_status_sent, g_object_ref (client));
+  inf_lease_client_rpc_async (client, &inf_method_job_status, &status, 0, NULL, on_status_sent, g_object_ref (client));
 }
 
 static void
@@ -495,7 +499,8 @@ on_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
 
   if (!inf_lease_client_take_reply (task, result, &stopped))
     return;
-  self->is_stopped = TRUE;
+  /* A keeper without a bill has lost the host, which may still send one. */
+  self->is_stopped = stopped->bill || !self->is_kept;
   inf_network_use_merge (&self->network, stopped->network);
   self->resources = stopped->resources;
   if (stopped->bill)
@@ -528,9 +533,7 @@ inf_lease_client_stop_async (InfLeaseClient *client, const char *reason, gint64 
 
   inf_lease_client_stop_paying (client);
   memcpy (stop.lease_id, inf_lease_client_get_lease_id (client), sizeof stop.lease_id);
-  inf_rpc_call_with_timeout_async (client->context->links, &client->host_id, &inf_method_lease_stop,
-                                   &stop,
-                                   inf_method_lease_stop.timeout_ms + extra_timeout_us / 1000, NULL,
+  inf_lease_client_rpc_async (client, &inf_method_lease_stop, &stop, extra_timeout_us / 1000, NULL,
                                    on_stopped, g_task_new (client, NULL, callback, user_data));
 }
 

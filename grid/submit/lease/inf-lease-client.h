@@ -20,6 +20,9 @@ G_DECLARE_FINAL_TYPE (InfLeaseClient, inf_lease_client, INF, LEASE_CLIENT, GObje
  * `progress`: a file transfer has advanced; see inf_lease_client_get_progress()
  * `usage` (const InfLeaseUsage *usage): the host replied to inf_lease_client_send_status(), or
  * the call failed and the values are unknown
+ * `replied` (const InfRpcMethod *method, gpointer request, gpointer reply): a call of
+ * inf_lease_client_rpc_async() has succeeded, and its caller is about to get the reply
+ * `refuses-outputs` (InfTree *files): returns whether there is no space for these
  * `payment-failed` (char *reason): a voucher cannot be recorded, so the job must end
  */
 
@@ -28,6 +31,14 @@ InfLeaseClient *inf_lease_client_new (InfJobContext *context, const InfPublicKey
 InfLeaseClient *inf_lease_client_new_held (InfJobContext *context, const InfPublicKey *host_key,
                                            const char *host_name, InfLease *lease,
                                            guint64 signed_ucredits);
+
+void inf_lease_client_set_foreign (InfLeaseClient *client, GBytes *ticket);
+void inf_lease_client_set_keeper (InfLeaseClient *client, const InfPeerId *keeper);
+const InfPeerId *inf_lease_client_get_source_id (InfLeaseClient *client);
+void inf_lease_client_rpc_async (InfLeaseClient *client, const InfRpcMethod *method,
+                                 gconstpointer request, guint extra_timeout_ms,
+                                 GCancellable *cancellable, GAsyncReadyCallback callback,
+                                 gpointer user_data);
 
 const InfPeerId *inf_lease_client_get_host_id (InfLeaseClient *client);
 const InfPublicKey *inf_lease_client_get_host_key (InfLeaseClient *client);
@@ -87,8 +98,8 @@ GBytes *inf_lease_client_get_savepoint (GAsyncResult *result);
 gboolean inf_lease_client_has_caught_up (InfLeaseClient *client);
 gboolean inf_lease_client_is_contended (InfLeaseClient *client);
 
-void inf_lease_client_collect_async (InfLeaseClient *client, const InfJobSpec *spec,
-                                     const InfJobFindings *findings, GPtrArray *all_clients,
+void inf_lease_client_collect_async (InfLeaseClient *client, const InfRun *run,
+                                     GPtrArray *all_clients,
                                      GCancellable *cancellable, GAsyncReadyCallback callback,
                                      gpointer user_data);
 InfFileList *inf_lease_client_collect_finish (InfLeaseClient *client, GAsyncResult *result,

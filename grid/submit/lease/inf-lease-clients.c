@@ -28,6 +28,9 @@ static void
 inf_lease_clients_class_init (InfLeaseClientsClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_lease_clients_finalize;
+  /* Gets each new #InfLeaseClient. */
+  g_signal_new ("added", INF_TYPE_LEASE_CLIENTS, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE,
+                1, INF_TYPE_LEASE_CLIENT);
 }
 
 static void
@@ -375,6 +378,21 @@ inf_lease_clients_add (InfLeaseClients *self, InfLeaseClient *client)
   g_signal_connect_object (client, "progress", G_CALLBACK (on_progress), self, 0);
   g_hash_table_replace (self->clients, inf_peer_id_copy (inf_lease_client_get_host_id (client)),
                         client);
+  g_signal_emit_by_name (self, "added", client);
+}
+
+/* Sends all further calls about the run's leases to @keeper; see #InfRun. */
+void
+inf_lease_clients_set_keeper (InfLeaseClients *self, const InfPeerId *keeper, GBytes *checkpoint)
+{
+  GHashTableIter iter;
+  gpointer client;
+
+  inf_run_set_keeper (self->driver->run, keeper, checkpoint);
+  inf_run_driver_save (self->driver, NULL);
+  g_hash_table_iter_init (&iter, self->clients);
+  while (g_hash_table_iter_next (&iter, NULL, &client))
+    inf_lease_client_set_keeper (client, keeper);
 }
 
 /* Forgets the clients, when the run has ended. */
@@ -401,7 +419,7 @@ is_lease_of (InfLeaseClients *self, const InfJobHost *host, const InfLedgerEscro
   if (memcmp (host->lease_id, unknown, sizeof unknown) != 0)
     return memcmp (held->lease_id, host->lease_id, sizeof held->lease_id) == 0;
   return inf_peer_id_equal (&held->host, &host->peer_id)
-         && memcmp (held->job_id, self->driver->run->id, sizeof held->job_id) == 0;
+         && memcmp (held->job_id, self->driver->run->public_id, sizeof held->job_id) == 0;
 }
 
 /* Recreates a lease client after a node restart. The ledger stores every lease that has reserved
@@ -409,7 +427,9 @@ is_lease_of (InfLeaseClients *self, const InfJobHost *host, const InfLedgerEscro
 static InfLeaseClient *
 restore_client (InfLeaseClients *self, const InfJobHost *host)
 {
-  g_autoptr (GPtrArray) escrows = inf_ledger_list_escrows (self->driver->context->ledger, NULL);
+  const InfRun *run = self->driver->run;
+  g_autoptr (GPtrArray) escrows
+      = run->is_foreign ? NULL : inf_ledger_list_escrows (self->driver->context->ledger, NULL);
   g_autoptr (InfLease) lease = NULL;
   guint64 signed_ucredits = 0;
 
@@ -430,6 +450,10 @@ restore_client (InfLeaseClients *self, const InfJobHost *host)
   InfLeaseClient *client
       = inf_lease_client_new_held (self->driver->context, &inf_lease_get_terms (lease)->host,
                                    host->name, lease, signed_ucredits);
+  if (run->is_foreign)
+    inf_lease_client_set_foreign (client, host->ticket);
+  if (run->is_kept)
+    inf_lease_client_set_keeper (client, &run->keeper);
   inf_lease_clients_add (self, client);
   return client;
 }

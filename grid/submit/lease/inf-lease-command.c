@@ -66,9 +66,10 @@ add_slurm_env (char **env, InfRun *run)
     env = set_number (env, "SLURM_MEM_PER_NODE", spec->memory_bytes >> 20);
   if (spec->memory_per_slot_bytes > 0)
     env = set_number (env, "SLURM_MEM_PER_CPU", spec->memory_per_slot_bytes >> 20);
+  const char *user = run->job->findings->user ?: g_get_user_name ();
   env = g_environ_setenv (env, "SLURM_JOB_NAME", spec->name ? spec->name : script, TRUE);
-  env = g_environ_setenv (env, "SLURM_JOB_USER", g_get_user_name (), TRUE);
-  env = g_environ_setenv (env, "SLURM_JOB_ACCOUNT", g_get_user_name (), TRUE);
+  env = g_environ_setenv (env, "SLURM_JOB_USER", user, TRUE);
+  env = g_environ_setenv (env, "SLURM_JOB_ACCOUNT", user, TRUE);
   env = g_environ_setenv (env, "SLURM_JOB_PARTITION", "infinity", TRUE);
   env = g_environ_setenv (env, "SLURM_JOB_QOS", "normal", TRUE);
   env = g_environ_setenv (env, "SLURM_CLUSTER_NAME", "infinity", TRUE);

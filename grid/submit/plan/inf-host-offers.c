@@ -180,6 +180,7 @@ send_request (gpointer data)
   g_autoptr (InfPeerInfo) info = inf_gossip_lookup (context->gossip, &entry->host);
 
   entry->retry_timer = 0;
+  entry->wanted.note = context->note; /* borrowed */
   if (info)
     inf_rpc_call_async (context->links, &entry->host, &inf_method_slots_wait, &entry->wanted,
                         entry->wanted.slots > 0 ? entry->cancellable : NULL, on_offer,

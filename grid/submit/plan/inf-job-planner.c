@@ -20,20 +20,24 @@ candidate_of (const InfJobPlanner *planner, const InfPeerInfo *info, gint64 now_
 {
   InfPeerId relay;
   gboolean is_relayed = inf_links_get_relay (planner->context->links, &info->id, &relay);
+  bool is_guest = inf_job_context_is_guest (planner->context);
+  /* A guest's jobs are a stranger's on this node, and must not depend on their submitter. */
+  bool is_own = info->is_self && !is_guest;
+  bool is_principal = is_guest && inf_peer_id_equal (&info->id, &planner->context->principal);
 
   return (InfPlanCandidate){
     .id = info->id,
     .name = info->name,
-    .is_self = info->is_self,
+    .is_self = is_own,
     .is_alive = info->state == INF_PEER_ALIVE || info->state == INF_PEER_SUSPECT,
-    .lacks_address = !is_relayed && !inf_peer_info_has_usable_address (info, planner->self),
-    .is_hosting = info->hosting || (info->is_self && info->slots_withheld > 0),
+    .lacks_address = !info->is_self && !is_relayed && !inf_peer_info_has_usable_address (info, planner->self),
+    .is_hosting = !is_principal && (info->hosting || (is_own && info->slots_withheld > 0)),
     .is_paused = info->is_reclaimed,
     .release_order = inf_protocols_compare (&info->protocols, INF_PROTOCOL_JOBS),
     .has_overbilled
     = inf_ledger_find_overbill (planner->context->ledger, &info->id, NULL, &(InfOverbill){ 0 }),
     .slots_total = info->slots_total,
-    .slots_free = info->slots_free + (info->is_self ? info->slots_withheld : 0),
+    .slots_free = info->slots_free + (is_own ? info->slots_withheld : 0),
     .memory_bytes = info->memory_bytes,
     .gpus = info->gpus,
     .processor = info->processor,
@@ -127,7 +131,7 @@ inf_job_planner_init (InfJobPlanner *planner, const InfJobContext *context)
   planner->peers = inf_gossip_list (context->gossip);
   planner->self = inf_gossip_lookup (context->gossip, inf_keypair_get_peer_id (context->keypair));
   planner->series = open_mpi_series (planner->self->open_mpi_version);
-  planner->balance_ucredits = inf_ledger_get_balance (context->ledger);
+  planner->balance_ucredits = inf_job_context_get_balance (context);
   planner->n_candidates = planner->peers->len;
   planner->candidates = g_new (InfPlanCandidate, planner->n_candidates);
   for (guint i = 0; i < planner->n_candidates; i++)
@@ -477,7 +481,8 @@ inf_job_planner_fill_request (const InfJobContext *context, const InfRun *run,
   g_autoptr (InfPeerInfo) self
       = inf_gossip_lookup (context->gossip, inf_keypair_get_peer_id (context->keypair));
 
-  memcpy (request->job_id, run->id, sizeof request->job_id);
+  memcpy (request->job_id, run->public_id, sizeof request->job_id);
+  request->note = context->note ? g_bytes_ref (context->note) : NULL;
   request->slots = host->slots;
   request->memory_bytes = inf_job_spec_get_memory_bytes (spec, host->slots);
   request->gpus = spec->gpus;

@@ -302,3 +302,14 @@ inf_job_delivery_list_folders (const InfJob *job, guint *ret_n_folders)
   inf_output_folders_truncate (folders, MAX_OUTPUT_FOLDERS);
   return folders;
 }
+
+/* Notes that a salvaged job has delivered none of its outputs. */
+void
+inf_job_delivery_withhold_all (InfJob *job)
+{
+  inf_set_strv (&job->delivery.withheld, g_strsplit (INF_JOB_ALL_OUTPUTS, " ", -1));
+  job->delivery.withholds_data = TRUE;
+  g_ptr_array_set_size (job->delivery.notices, 0);
+  inf_notices_add (job->delivery.notices,
+                   &(InfCause){ INF_CAUSE_RAN_AFTER_CANCEL, .other = job->name });
+}

@@ -19,4 +19,5 @@ InfOutputOffer *inf_job_delivery_make_offer (InfResults *results, const char *st
                                              const InfJobSpec *spec, InfCopy *copy, GError **error);
 void inf_job_delivery_set_offered (InfJob *job, guint n_offered);
 void inf_job_delivery_decline (InfJob *job);
+void inf_job_delivery_withhold_all (InfJob *job);
 void inf_job_delivery_add_accepted (InfJob *job, const InfExportSummary *report);

@@ -113,6 +113,17 @@ add_abandoned_outputs (GPtrArray *notices, const InfJob *job)
                               (const char *const *)abandoned->pdata, abandoned->len);
 }
 
+/* Returns: (transfer full): the spec that decides where the outputs of @job go */
+static const InfJobSpec *
+dup_spec (const InfJob *job)
+{
+  if (!job->is_salvaged)
+    return inf_job_spec_ref (job->spec);
+  InfJobSpec *spec = inf_job_spec_copy (job->spec);
+  g_clear_pointer (&spec->to, g_free);
+  return spec;
+}
+
 /**
  * inf_merge_pass_new:
  * @snapshot: (nullable): the job's encoded #InfJobSnapshot
@@ -131,7 +142,7 @@ inf_merge_pass_new (InfResults *results, InfStore *store, const InfJob *job, GBy
   self->store = inf_store_ref (store);
   self->job = (InfMergeJob){
     .manifest = describe_job (job),
-    .spec = inf_job_spec_ref (job->spec),
+    .spec = dup_spec (job),
     .findings = inf_job_findings_ref (job->findings),
     .exports_early = inf_job_is_array (job),
     .open_content = open_content,
@@ -480,4 +491,6 @@ inf_merge_pass_update_job (const InfMergePass *self, InfJob *job)
   inf_job_delivery_set_offered (job, g_hash_table_size (self->offered));
   if (self->report)
     inf_job_delivery_update (self->report, job, TRUE);
+  if (job->is_salvaged && job->delivery.has_outputs)
+    inf_job_delivery_withhold_all (job);
 }

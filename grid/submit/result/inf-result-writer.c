@@ -21,7 +21,8 @@ struct _InfResultWriter
   InfStore *store;
   InfJobStore *job_store;
   char *state_dir;
-  InfJobPins *pins;
+  InfJobPins *pins;   /* NULL for a guest, which has @sink instead of the results */
+  InfOutputSink sink;
   GHashTable *outputs; /* job id → JobOutputs, from the job's first merge until it is saved */
 };
 
@@ -71,6 +72,18 @@ inf_result_writer_new (InfResults *results, InfStore *store, InfJobStore *job_st
   return writer;
 }
 
+/* Returns: (transfer full): a writer that passes all outputs to @sink, and has no results */
+InfResultWriter *
+inf_result_writer_new_for_guest (InfJobStore *job_store, const InfOutputSink *sink)
+{
+  InfResultWriter *writer = g_rc_box_new0 (InfResultWriter);
+
+  writer->job_store = inf_job_store_ref (job_store);
+  writer->sink = *sink;
+  writer->outputs = g_hash_table_new (g_str_hash, g_str_equal);
+  return writer;
+}
+
 static void
 clear (gpointer data)
 {
@@ -78,9 +91,9 @@ clear (gpointer data)
 
   g_hash_table_unref (writer->outputs);
   g_free (writer->state_dir);
-  inf_job_pins_free (writer->pins);
-  inf_results_unref (writer->results);
-  inf_store_unref (writer->store);
+  g_clear_pointer (&writer->pins, inf_job_pins_free);
+  g_clear_pointer (&writer->results, inf_results_unref);
+  g_clear_pointer (&writer->store, inf_store_unref);
   inf_job_store_unref (writer->job_store);
 }
 
@@ -96,14 +109,18 @@ inf_result_writer_free (InfResultWriter *writer)
 void
 inf_result_writer_set_inputs (InfResultWriter *self, const char *id, InfStorePins *pins)
 {
-  inf_job_pins_set_inputs (self->pins, id, pins);
+  if (self->pins)
+    inf_job_pins_set_inputs (self->pins, id, pins);
+  else
+    inf_store_pins_free (pins);
 }
 
 /* Deletes the downloaded files of the job or run @id from the store. */
 void
 inf_result_writer_release_outputs (InfResultWriter *self, const char *id)
 {
-  inf_job_pins_release_outputs (self->pins, id);
+  if (self->pins)
+    inf_job_pins_release_outputs (self->pins, id);
 }
 
 /* Returns: (transfer full) (element-type InfObjectId): the files that finished jobs keep in the
@@ -136,7 +153,10 @@ put_part (InfResultWriter *self, InfRun *run, const InfJobHost *host, InfJobPart
 
   if (!inf_job_store_put_part (self->job_store, &part, error))
     return FALSE;
-  inf_job_pins_add_part (self->pins, &part, outputs);
+  if (self->pins)
+    inf_job_pins_add_part (self->pins, &part, outputs);
+  else
+    self->sink.add_part (self->sink.user_data, run, &part);
   if (inf_job_spec_resumes (run->job->spec) && outputs->files->len > 0
       && !inf_run_outputs_review (self->job_store, run, &problem))
     g_message ("cannot compare the checkpoints of job %s: %s", run->job->name, problem->message);
@@ -166,7 +186,10 @@ inf_result_writer_set_checkpoint (InfResultWriter *self, InfRun *run, InfFileLis
 void
 inf_result_writer_note_commit (InfResultWriter *self, const InfJobCommit *commit)
 {
-  inf_job_pins_apply_commit (self->pins, commit);
+  if (self->pins)
+    inf_job_pins_apply_commit (self->pins, commit);
+  else
+    self->sink.add_commit (self->sink.user_data, commit);
 }
 
 /* Commits the outputs of the job's ended runs.
@@ -260,7 +283,8 @@ forget_changes (InfResultWriter *self, const InfJob *job, const GPtrArray *chang
 
       /* If this fails, the next merge finds the change in the result's journal, and skips it. */
       inf_job_store_remove_change (self->job_store, change, NULL);
-      inf_job_pins_release_change (self->pins, job->id_text, change);
+      if (self->pins)
+        inf_job_pins_release_change (self->pins, job->id_text, change);
     }
 }
 
@@ -329,11 +353,36 @@ start_request (Request *request)
 }
 
 static void
+on_merge_skipped (gboolean is_saved, gpointer user_data)
+{
+  g_autoptr (GTask) task = user_data;
+
+  g_task_return_boolean (task, TRUE);
+}
+
+/* A guest's submitter computes the changes again, and merges them.
+ * @task: (transfer full) */
+static void
+skip_merge (InfResultWriter *self, InfJob *job, GTask *task)
+{
+  g_autoptr (GPtrArray) changes = inf_job_store_list_changes (self->job_store, job->id_text, NULL);
+
+  if (changes)
+    forget_changes (self, job, changes);
+  inf_db_when_saved (on_merge_skipped, task);
+}
+
+static void
 add_request (InfResultWriter *self, InfJob *job, gboolean is_final, GTask *task)
 {
   JobOutputs *outputs = g_hash_table_lookup (self->outputs, job->id_text);
-  Request *request = g_new0 (Request, 1);
 
+  if (!self->results)
+    {
+      skip_merge (self, job, task);
+      return;
+    }
+  Request *request = g_new0 (Request, 1);
   if (!outputs)
     {
       outputs = g_new0 (JobOutputs, 1);

@@ -8,8 +8,23 @@
 
 typedef struct _InfResultWriter InfResultWriter;
 
+/**
+ * InfOutputSink:
+ * @add_part: gets the outputs of a host, or a copy of a checkpoint
+ * @add_commit: gets what has been decided about them
+ *
+ * Takes the place of the results on a standby. It must pin the files that it needs.
+ */
+typedef struct
+{
+  void (*add_part) (gpointer user_data, const InfRun *run, const InfJobPart *part);
+  void (*add_commit) (gpointer user_data, const InfJobCommit *commit);
+  gpointer user_data;
+} InfOutputSink;
+
 InfResultWriter *inf_result_writer_new (InfResults *results, InfStore *store,
                                         InfJobStore *job_store, const char *state_dir);
+InfResultWriter *inf_result_writer_new_for_guest (InfJobStore *job_store, const InfOutputSink *sink);
 void inf_result_writer_free (InfResultWriter *writer);
 
 void inf_result_writer_set_inputs (InfResultWriter *writer, const char *id, InfStorePins *pins);

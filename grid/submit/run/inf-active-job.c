@@ -1,5 +1,6 @@
 #include "grid/submit/run/inf-active-job.h"
 
+#include "discovery/identity/inf-owned-id.h"
 #include "grid/submit/job/inf-job-status.h"
 
 G_DEFINE_FINAL_TYPE (InfActiveJob, inf_active_job, G_TYPE_OBJECT)
@@ -295,8 +296,22 @@ inf_active_job_start_run (InfActiveJob *self, InfRun *run, InfPlan *plan)
   for (guint i = 0; i < plan->hosts->len; i++)
     g_ptr_array_add (hosts, make_job_host (self, plan->hosts->pdata[i]));
   inf_run_set_plan (run, hosts, plan->funded_us);
+  /* Hosts accept only an id of the node that pays. */
+  if (inf_job_context_is_guest (self->driver->context) && !inf_run_is_batch (run))
+    inf_owned_id_generate (inf_keypair_get_peer_id (self->driver->context->keypair), run->public_id);
   inf_job_driver_handle (self->driver, &(InfJobEvent){ .type = INF_JOB_EVENT_PLANNED, .run = run });
   return g_ptr_array_find (self->job->runs, run, NULL) ? add_runner (self, run, plan) : NULL;
+}
+
+/* Follows @run, from inf_shared_run_adopt(). Returns as inf_active_job_start_run() does. */
+InfJobRunner *
+inf_active_job_adopt_run (InfActiveJob *self, InfRun *run)
+{
+  inf_job_driver_handle (self->driver, &(InfJobEvent){ .type = INF_JOB_EVENT_ADOPTED, .run = run });
+  if (!g_ptr_array_find (self->job->runs, run, NULL))
+    return NULL;
+  inf_job_store_put_run (self->driver->job_store, self->job, run, NULL);
+  return add_runner (self, run, NULL);
 }
 
 /* Starts the only run of a job for which inf_job_driver_wants_hosts(), or tells the job why @plan

@@ -44,6 +44,7 @@ InfJob *inf_active_job_find_job (GHashTable *active_jobs, InfJobStore *store, co
 
 void inf_active_job_follow_plan (InfActiveJob *self, InfPlan *plan);
 InfJobRunner *inf_active_job_start_run (InfActiveJob *self, InfRun *run, InfPlan *plan);
+InfJobRunner *inf_active_job_adopt_run (InfActiveJob *self, InfRun *run);
 gboolean inf_active_job_end_run (InfActiveJob *self, InfJobRunner *runner);
 void inf_active_job_log_suspension (InfActiveJob *self);
 

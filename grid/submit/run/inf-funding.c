@@ -65,9 +65,11 @@ inf_funding_top_up (InfLeaseClients *hosts)
 {
   const InfRun *run = hosts->driver->run;
   InfLedger *ledger = hosts->driver->context->ledger;
-  gint64 funded_us = inf_run_find_top_up_us (run, inf_ledger_get_balance (ledger));
+  gint64 funded_us = 0;
   g_autoptr (GError) error = NULL;
 
+  if (!run->is_foreign && !run->is_kept && run->funded_us < run->limit_us)
+    funded_us = inf_run_find_top_up_us (run, inf_job_context_get_balance (hosts->driver->context));
   if (funded_us == 0)
     return;
   g_autoptr (GPtrArray) clients = g_ptr_array_new_with_free_func (g_object_unref);

@@ -233,6 +233,16 @@ on_timed (InfJobLauncher *launcher, const InfSpoolFrame *frame, InfJobProgram *s
                                 frame->size_bytes - sizeof time_us, time_us);
 }
 
+/* A standby would use the DHT in its own name. The run is given up, so that the program's reaction
+ * to the refusal cannot become its result. */
+static void
+on_dht_refused (gpointer program)
+{
+  InfJobProgram *self = program;
+
+  inf_run_driver_reply_later (self->driver, INF_JOB_EVENT_NEEDS_SUBMITTER, NULL, NULL);
+}
+
 /**
  * inf_job_program_prepare:
  * @software: (nullable): the job's environment
@@ -254,10 +264,14 @@ inf_job_program_prepare (InfJobProgram *self, InfSoftware *software, gboolean ne
   g_signal_connect_object (self->launcher, "timed", G_CALLBACK (on_timed), self, 0);
   g_signal_connect_object (self->launcher, "output-lost", G_CALLBACK (on_output_lost), self, 0);
   g_signal_connect_object (self->launcher, "event", G_CALLBACK (on_event), self, 0);
-  self->net_member = inf_job_net_join (self->driver->context->net, self->run->id,
+  if (self->run->is_foreign)
+    return;
+  self->net_member = inf_job_net_join (self->driver->context->net, self->run->public_id,
                                        INF_SANDBOX_SUBMITTER_INDEX, participants, NULL, &error);
   if (error)
     g_warning ("job %s: %s", self->job->name, error->message);
+  else if (inf_job_context_is_guest (self->driver->context))
+    inf_job_net_member_refuse_dht (self->net_member, on_dht_refused, self);
 }
 
 /* Returns the name of the host whose rank failed, or NULL if unknown. If mpiexec did not name
@@ -349,7 +363,8 @@ report_exit (InfJobProgram *self, int wait_status)
     inf_misses_suggest (&self->run->misses, INF_REMEDY_REQUEST_INTERNET);
   if (reports && reports->needs_workflow && !inf_run_is_batch (self->run))
     inf_misses_suggest (&self->run->misses, INF_REMEDY_WORKFLOW);
-  if (missing && self->run->state <= INF_JOB_RUNNING)
+  if (missing && self->run->state <= INF_JOB_RUNNING
+      && !inf_job_context_is_guest (self->driver->context))
     inf_software_repair_learn (self->driver->context, self->run, event.exit.missing);
   inf_run_driver_handle (self->driver, &event);
 }

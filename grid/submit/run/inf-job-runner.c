@@ -190,6 +190,12 @@ on_action (InfRunDriver *driver, const InfJobAction *action, InfJobRunner *self)
     case INF_JOB_ACTION_FIND_SOFTWARE:
       if (driver->run->in_state.phase != INF_JOB_PHASE_FINDING_SOFTWARE)
         break;
+      /* The submitter searches when the standby hands the run back. */
+      if (inf_job_context_is_guest (driver->context))
+        {
+          inf_run_driver_reply_later (driver, INF_JOB_EVENT_SOFTWARE_NOT_ADDED, NULL, NULL);
+          break;
+        }
       self->search = inf_copy_watch_new (self->hosts, "reading files");
       search_software (g_object_ref (self));
       break;

@@ -140,8 +140,7 @@ ask (InfLeaseFollower *self)
   memcpy (request.lease_id,
           inf_lease_get_terms (inf_lease_client_get_lease (self->client))->lease_id,
           sizeof request.lease_id);
-  inf_rpc_call_async (self->context->links, inf_lease_client_get_host_id (self->client),
-                      &inf_method_lease_follow, &request, self->cancellable, on_followed,
+  inf_lease_client_rpc_async (self->client, &inf_method_lease_follow, &request, 0, self->cancellable, on_followed,
                       g_object_ref (self));
 }
 
@@ -167,7 +166,7 @@ judge_silence (InfLeaseFollower *self)
 {
   const InfLeaseTerms *terms = inf_lease_get_terms (inf_lease_client_get_lease (self->client));
   g_autoptr (InfPeerInfo) host
-      = inf_gossip_lookup (self->context->gossip, inf_lease_client_get_host_id (self->client));
+      = inf_gossip_lookup (self->context->gossip, inf_lease_client_get_source_id (self->client));
   gint64 now_us = inf_clock_get_boottime_us ();
 
   self->was_away |= now_us - self->online_boottime_us > AWAY_US;
@@ -225,7 +224,7 @@ inf_lease_follower_new (InfJobContext *context, InfLeaseClient *client, gboolean
   self->client = g_object_ref (client);
   self->was_away = was_away;
   self->online_boottime_us = inf_clock_get_boottime_us ();
-  self->hold = inf_links_hold (context->links, inf_lease_client_get_host_id (client),
+  self->hold = inf_links_hold (context->links, inf_lease_client_get_source_id (client),
                                2 * INF_LEASE_ADVANCE_US + terms->grace_us);
   self->timer = g_timeout_add (TICK_MS, on_timer, self);
   ask (self);

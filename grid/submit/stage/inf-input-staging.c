@@ -147,7 +147,7 @@ stage_one (InfInputStaging *self, GPtrArray *participants, const InfJobHost *hos
   /* All fields are borrowed, so this struct must not be cleared. */
   memset (&prepare, 0, sizeof prepare);
   memcpy (prepare.lease_id, host->lease_id, sizeof prepare.lease_id);
-  memcpy (prepare.job_id, self->driver->run->id, sizeof prepare.job_id);
+  memcpy (prepare.job_id, self->driver->run->public_id, sizeof prepare.job_id);
   g_autofree char *name = g_path_get_basename (spec->program);
   prepare.participants = participants;
   prepare.own_index = host->index;

@@ -116,7 +116,8 @@ inf_staged_files_hash_async (const InfJobContext *context, const InfJobSpec *spe
   hashing->cache = context->file_cache ? inf_file_cache_ref (context->file_cache) : NULL;
   hashing->keypair = context->keypair ? inf_keypair_ref (context->keypair) : NULL;
   hashing->snapshot = g_bytes_ref (snapshot);
-  if (spec->kind == INF_PROGRAM_BUILTIN)
+  /* A guest has sent its own. */
+  if (spec->kind == INF_PROGRAM_BUILTIN && !inf_job_context_is_guest (context))
     hashing->builtin_path = inf_portable_find_builtin (spec->program);
   hashing->copy = inf_copy_ref (copy);
   hashing->staged = g_new0 (InfStagedFiles, 1);
