@@ -1,6 +1,7 @@
 #include "daemon/api/ops/inf-ops.h"
 
 #include "grid/detect/inf-learned-software.h"
+#include "grid/host/lease/inf-tenant.h"
 
 /* Listing and clearing the cache read the disk, so they run in a thread. */
 
@@ -35,6 +36,18 @@ compare_last_use (gconstpointer a, gconstpointer b)
   return (a_us < b_us) - (a_us > b_us);
 }
 
+/* The entries that a standby has sent are listed under their submitter. */
+static char *
+dup_submitter_name (InfNode *node, const InfPeerId *tenant_id)
+{
+  InfGossip *gossip = inf_node_get_gossip (node);
+  InfPeerId id = *tenant_id;
+
+  if (gossip)
+    id = inf_tenant_find_principal (inf_gossip_get_membership (gossip), tenant_id);
+  return inf_view_get_peer_name (node, &id);
+}
+
 static GVariant *
 describe_entries (InfNode *node, GArray *items)
 {
@@ -47,7 +60,7 @@ describe_entries (InfNode *node, GArray *items)
       const InfFileCacheItem *item = &g_array_index (items, InfFileCacheItem, i);
       g_autofree char *id = inf_sha256_to_hex (item->id);
       g_autofree char *origin = item->archive ? g_filename_display_name (item->archive)
-                                              : inf_view_get_peer_name (node, &item->submitter);
+                                              : dup_submitter_name (node, &item->submitter);
       const InfCacheEntryView view = { id,
                                        item->description,
                                        item->is_complete ? kinds[item->kind] : "partial",
