@@ -583,6 +583,11 @@ write_lease (void)
   g_autoptr (GBytes) billed = inf_bill_sign (&bill, host);
   write_seed ("voucher", "voucher", promised);
   write_seed ("voucher", "bill", billed);
+  const InfPeerId *standby = inf_keypair_get_peer_id (host);
+  g_autoptr (GBytes) note = inf_standby_note_sign (submitter, standby, G_TIME_SPAN_DAY);
+  g_autoptr (GBytes) ticket = inf_lease_ticket_sign (submitter, voucher.lease_id, standby);
+  write_seed ("standby", "note", note);
+  write_seed ("standby", "ticket", ticket);
 }
 
 static void

@@ -59,6 +59,7 @@ fuzz_targets = {
   'shell-script': spec_dep,
   'slurm-options': common_dep,
   'software-manifest': grid_detect_dep,
+  'standby': grid_lease_dep,
   'task-csv': grid_submit_dep,
   'task-form': grid_job_dep,
   'tcp-syn': grid_sandbox_dep,

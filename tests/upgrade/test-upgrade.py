@@ -27,6 +27,8 @@ CONVERTED = {"job record", "job run", "batch", "saved job", "stored job", "saved
              "job notices"}
 # Their successors, which the next release records.
 UNRELEASED = {"job state", "run state"}
+# New records, which it records too.
+UNRELEASED |= {"standby note", "reader ticket"}
 # The journal of an unfinished array, which ends at the upgrade.
 REMOVED = {"merge"}
 

@@ -140,8 +140,8 @@ call (Fixture *fixture, const InfRpcMethod *method, gconstpointer request)
   return reply;
 }
 
-static InfLease *
-take_lease (Fixture *fixture)
+static InfLeaseRequest
+make_request (Fixture *fixture)
 {
   InfLeaseRequest request = {
     .advance_us = INF_LEASE_ADVANCE_US,
@@ -154,11 +154,25 @@ take_lease (Fixture *fixture)
   };
 
   inf_owned_id_generate (&fixture->self, request.job_id);
-  g_autoptr (InfLeaseData) reply = call (fixture, &inf_method_lease_request, &request);
+  return request;
+}
+
+static InfLease *
+request_lease (Fixture *fixture, const InfLeaseRequest *request)
+{
+  g_autoptr (InfLeaseData) reply = call (fixture, &inf_method_lease_request, request);
   InfLease *lease = inf_lease_from_bytes (reply->data, NULL);
 
   g_assert_nonnull (lease);
   return lease;
+}
+
+static InfLease *
+take_lease (Fixture *fixture)
+{
+  const InfLeaseRequest request = make_request (fixture);
+
+  return request_lease (fixture, &request);
 }
 
 /* Returns the host's side of a new lease, with its directory created. */
@@ -344,6 +358,208 @@ test_closes_while_the_disk_is_stalled (Fixture *fixture, gconstpointer data)
   g_assert_nonnull (fixture->session->chat);
 }
 
+static void
+assert_call_fails (Fixture *fixture, const InfRpcMethod *method, gconstpointer request, int code)
+{
+  g_autoptr (GAsyncResult) result = NULL;
+  g_autoptr (GError) error = NULL;
+
+  begin_call (fixture, method, request, &result);
+  g_assert_null (finish_call (&result, &error));
+  g_assert_error (error, INF_ERROR, code);
+}
+
+/* Returns: (transfer full): the key of a new member that is offline */
+static InfKeypair *
+add_member (Fixture *fixture, const char *name)
+{
+  InfKeypair *keypair = inf_keypair_generate ();
+  g_autoptr (InfCertificate) certificate
+      = inf_membership_issue (fixture->parts.membership, inf_keypair_get_public_key (keypair), name,
+                              TRUE, g_get_real_time (), NULL);
+
+  g_assert_nonnull (certificate);
+  return keypair;
+}
+
+static GBytes *
+sign_note (Fixture *fixture, InfKeypair *principal, gint64 lifetime_us)
+{
+  return inf_standby_note_sign (principal, &fixture->self, g_get_real_time () + lifetime_us);
+}
+
+static void
+test_standby_pays_for_its_own_slots (Fixture *fixture, gconstpointer data)
+{
+  g_autoptr (InfKeypair) ash = add_member (fixture, "ash");
+  g_autoptr (GBytes) note = sign_note (fixture, ash, G_TIME_SPAN_HOUR);
+  InfLeaseRequest request = make_request (fixture);
+
+  request.note = note;
+  request.max_price_ucredits = G_MAXINT64;
+  g_autoptr (InfLease) lease = request_lease (fixture, &request);
+  InfHostLease *held = prepare (fixture, lease);
+  g_assert_cmpuint (inf_lease_get_terms (lease)->price_ucredits, >, 0);
+  g_assert_cmpstr (inf_host_lease_get_submitter_name (held), ==, "ash");
+  g_assert_false (inf_host_lease_has_tenant (held, &fixture->self));
+  g_assert_false (inf_host_lease_has_tenant (held, inf_keypair_get_peer_id (ash)));
+  const InfPeerId shown = inf_tenant_find_principal (fixture->parts.membership,
+                                                     &inf_host_lease_get_tenant (held)->id);
+  g_assert_true (inf_peer_id_equal (&shown, inf_keypair_get_peer_id (ash)));
+
+  g_autoptr (InfPairRecord) record = NULL;
+  close_unpaid (fixture, lease);
+  g_assert_true (inf_ledger_get_income (fixture->parts.ledger, &fixture->self, &record, NULL));
+  g_assert_cmpuint (record->leases->len, ==, 0);
+}
+
+static void
+test_refuses_invalid_notes (Fixture *fixture, gconstpointer data)
+{
+  g_autoptr (InfKeypair) ash = add_member (fixture, "ash");
+  g_autoptr (InfKeypair) outsider = inf_keypair_generate ();
+  g_autoptr (GBytes) expired = sign_note (fixture, ash, -1);
+  g_autoptr (GBytes) foreign = sign_note (fixture, outsider, G_TIME_SPAN_HOUR);
+  g_autoptr (GBytes) garbage = g_bytes_new_static ("note", 4);
+  GBytes *notes[] = { expired, foreign, garbage };
+  InfLeaseRequest request = make_request (fixture);
+
+  request.max_price_ucredits = G_MAXINT64;
+  for (guint i = 0; i < G_N_ELEMENTS (notes); i++)
+    {
+      request.note = notes[i];
+      assert_call_fails (fixture, &inf_method_lease_request, &request, INF_ERROR_REFUSED);
+      assert_call_fails (fixture, &inf_method_slots_wait,
+                         &(InfSlotReservation){ 1, 1, G_MAXUINT32, notes[i] }, INF_ERROR_REFUSED);
+    }
+}
+
+static void
+test_standby_waits_apart_from_its_own_jobs (Fixture *fixture, gconstpointer data)
+{
+  g_autoptr (InfKeypair) ash = add_member (fixture, "ash");
+  g_autoptr (GBytes) note = sign_note (fixture, ash, G_TIME_SPAN_HOUR);
+  const InfSlotReservation for_ash = { 1, INF_LEASE_MAX_SLOTS, G_MAXUINT32, note };
+  const InfSlotReservation own = { 2, 1, G_MAXUINT32 };
+  g_autoptr (InfSlotOffer) first = call (fixture, &inf_method_slots_wait, &for_ash);
+  g_autoptr (InfSlotOffer) second = call (fixture, &inf_method_slots_wait, &own);
+
+  g_assert_cmpuint (first->share, >, 0);
+  g_assert_cmpuint (second->share, ==, 0);
+}
+
+/* Returns: (transfer none): a free lease of @payer, which cannot connect to request one */
+static InfHostLease *
+add_lease_of (Fixture *fixture, InfKeypair *payer, gint64 advance_us)
+{
+  const InfPeerId *payer_id = inf_keypair_get_peer_id (payer);
+  const InfTenant tenant = inf_tenant_make (payer_id, payer_id);
+  InfLeaseTerms terms = fixture_terms (payer, fixture->parts.keypair, 0);
+
+  terms.advance_us = advance_us;
+  terms.expires_unix_us = terms.signed_unix_us + INF_LEASE_MARGIN_US + G_TIME_SPAN_HOUR;
+  g_autoptr (InfLease) lease = inf_lease_sign (&terms, fixture->parts.keypair);
+  InfHostLease *held
+      = inf_host_lease_new (fixture->session->context, lease, &tenant, "ash", NULL, NULL);
+  inf_lease_table_add (fixture->session->host->leases, held);
+  return held;
+}
+
+static void
+test_reader_may_follow_and_stop_only (Fixture *fixture, gconstpointer data)
+{
+  g_autoptr (InfKeypair) ash = add_member (fixture, "ash");
+  InfHostLease *held = add_lease_of (fixture, ash, INF_LEASE_MAX_ADVANCE_US);
+  const guint8 *id = inf_host_lease_get_terms (held)->lease_id;
+  g_autoptr (GBytes) ticket = inf_lease_ticket_sign (ash, id, &fixture->self);
+  InfLeaseFollowers *followers = inf_host_lease_get_parts (held)->followers;
+  InfLeasePayload payment = { .payload = ticket, .funded_ms = 1 };
+  InfLeaseExtension extension = { .duration_us = 1 };
+  InfLeaseStop stop = { .reason = (char *)"" };
+  InfLeaseFollow follow = { 0 };
+
+  memcpy (payment.lease_id, id, INF_LEASE_ID_SIZE_BYTES);
+  memcpy (extension.lease_id, id, INF_LEASE_ID_SIZE_BYTES);
+  memcpy (stop.lease_id, id, INF_LEASE_ID_SIZE_BYTES);
+  memcpy (follow.lease_id, id, INF_LEASE_ID_SIZE_BYTES);
+  assert_call_fails (fixture, &inf_method_lease_stop, &stop, INF_ERROR_NOT_FOUND);
+  call (fixture, &inf_method_lease_admit, &(InfLeaseData){ ticket });
+  assert_call_fails (fixture, &inf_method_lease_pay, &payment, INF_ERROR_NOT_FOUND);
+  assert_call_fails (fixture, &inf_method_lease_extend, &extension, INF_ERROR_NOT_FOUND);
+  assert_call_fails (fixture, &inf_method_lease_check, id, INF_ERROR_NOT_FOUND);
+  call (fixture, &inf_method_lease_release, inf_host_lease_get_terms (held)->job_id);
+  call (fixture, &inf_method_lease_close, id);
+  g_assert_true (inf_host_lease_holds_slots (held));
+
+  inf_record_unref (call (fixture, &inf_method_lease_stop, &stop));
+  g_assert_cmpint (inf_host_lease_get_state (held), ==, INF_HOST_LEASE_STOPPED);
+  inf_record_unref (call (fixture, &inf_method_lease_follow, &follow));
+  g_assert_true (inf_peer_id_equal (inf_lease_followers_get_latest (followers), &fixture->self));
+}
+
+static void
+test_refuses_a_ticket_of_another_signer (Fixture *fixture, gconstpointer data)
+{
+  g_autoptr (InfKeypair) ash = add_member (fixture, "ash");
+  InfHostLease *held = add_lease_of (fixture, ash, INF_LEASE_MAX_ADVANCE_US);
+  g_autoptr (GBytes) ticket = inf_lease_ticket_sign (
+      fixture->parts.keypair, inf_host_lease_get_terms (held)->lease_id, &fixture->self);
+
+  assert_call_fails (fixture, &inf_method_lease_admit, &(InfLeaseData){ ticket },
+                     INF_ERROR_NOT_FOUND);
+}
+
+static void
+test_only_prepaid_leases_have_readers (Fixture *fixture, gconstpointer data)
+{
+  g_autoptr (InfKeypair) ash = add_member (fixture, "ash");
+  InfHostLease *held = add_lease_of (fixture, ash, INF_LEASE_ADVANCE_US);
+  g_autoptr (GBytes) ticket
+      = inf_lease_ticket_sign (ash, inf_host_lease_get_terms (held)->lease_id, &fixture->self);
+
+  assert_call_fails (fixture, &inf_method_lease_admit, &(InfLeaseData){ ticket },
+                     INF_ERROR_NOT_FOUND);
+}
+
+static void
+test_late_reader_may_download_listed_outputs (Fixture *fixture, gconstpointer data)
+{
+  InfLeaseRequest request = make_request (fixture);
+  const InfPeerId reader = { { 9 } };
+  InfStore *store = fixture->storage->store;
+  InfObjectId object;
+
+  request.advance_us = INF_LEASE_MAX_ADVANCE_US;
+  g_autoptr (InfLease) lease = request_lease (fixture, &request);
+  const guint8 *id = inf_lease_get_terms (lease)->lease_id;
+  g_autofree char *dir = inf_host_lease_dup_job_path (prepare (fixture, lease));
+  g_autofree char *path = g_build_filename (dir, "output", NULL);
+  g_assert_true (g_file_set_contents (path, "42", -1, NULL));
+  inf_sha256_of_data ("42", 2, object.bytes);
+  inf_record_unref (call (fixture, &inf_method_lease_outputs, id));
+  g_assert_false (inf_store_is_granted (store, &object, &reader));
+
+  g_autoptr (GBytes) bytes = inf_lease_ticket_sign (fixture->parts.keypair, id, &reader);
+  g_autoptr (InfLeaseTicket) ticket = inf_lease_ticket_verify (bytes, &reader, NULL);
+  g_assert_true (inf_lease_table_admit (fixture->session->host->leases, ticket));
+  g_assert_true (inf_store_is_granted (store, &object, &reader));
+}
+
+static void
+test_held_copies_reduce_the_space_for_jobs (Fixture *fixture, gconstpointer data)
+{
+  InfHostDisk *disk = fixture->session->host->leases->disk;
+  g_autoptr (InfLease) lease = take_lease (fixture);
+  InfHostLease *held = inf_lease_table_lookup (fixture->session->host->leases,
+                                               inf_lease_get_terms (lease)->lease_id);
+
+  inf_host_disk_set_held_bytes (disk, inf_host_disk_get_limit (disk) - 100);
+  g_assert_true (inf_host_disk_make_space (disk, held, 100, NULL));
+  g_assert_false (inf_host_disk_make_space (disk, held, 101, NULL));
+  inf_host_disk_set_held_bytes (disk, 0);
+  g_assert_true (inf_host_disk_make_space (disk, held, 101, NULL));
+}
+
 #define ADD(name, function)                                                                        \
   g_test_add ("/session/" name, Fixture, NULL, set_up, function, tear_down)
 
@@ -354,6 +570,14 @@ main (int argc, char **argv)
   fake_disk_install ();
   ADD ("outputs-are-hashed-while-the-node-disconnects",
        test_outputs_are_hashed_while_the_node_disconnects);
+  ADD ("standby-pays-for-its-own-slots", test_standby_pays_for_its_own_slots);
+  ADD ("refuses-invalid-notes", test_refuses_invalid_notes);
+  ADD ("standby-waits-apart-from-its-own-jobs", test_standby_waits_apart_from_its_own_jobs);
+  ADD ("reader-may-follow-and-stop-only", test_reader_may_follow_and_stop_only);
+  ADD ("refuses-a-ticket-of-another-signer", test_refuses_a_ticket_of_another_signer);
+  ADD ("only-prepaid-leases-have-readers", test_only_prepaid_leases_have_readers);
+  ADD ("late-reader-may-download-listed-outputs", test_late_reader_may_download_listed_outputs);
+  ADD ("held-copies-reduce-the-space-for-jobs", test_held_copies_reduce_the_space_for_jobs);
   ADD ("stops-when-the-last-lease-is-closed", test_stops_when_the_last_lease_is_closed);
   ADD ("frees-the-slots-of-a-dead-submitter", test_frees_the_slots_of_a_dead_submitter);
   ADD ("stops-without-waiting-for-absent-submitters",

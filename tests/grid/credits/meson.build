@@ -1,6 +1,7 @@
 foreach name : [
   'inf-ledger',
   'inf-pair-record',
+  'inf-standby-lease',
 ]
   test(name,
     executable('test-' + name, 'test-' + name + '.c', dependencies: [grid_credits_dep, sqlite_dep]),

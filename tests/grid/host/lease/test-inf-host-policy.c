@@ -308,6 +308,51 @@ test_own_jobs_are_free (void)
   g_assert_cmpuint (inf_host_policy_get_rate (&c.policy, &c.state, &c.request, &owner), ==, 0);
 }
 
+static const InfPeerId principal = { { 3 } };
+
+static gboolean
+decide_for (const Case *c, const InfPeerId *principal_id)
+{
+  const InfTenant tenant = inf_tenant_make (&c->submitter, principal_id);
+
+  return inf_host_policy_decide (&c->policy, &c->state, &c->request, &tenant, NULL);
+}
+
+static void
+test_allowed_list_applies_to_the_principal (void)
+{
+  Case c = acceptable ();
+  g_autoptr (GHashTable) allowed = g_hash_table_new (inf_peer_id_hash, inf_peer_id_equal);
+
+  c.policy.allowed_submitters = allowed;
+  g_hash_table_add (allowed, &c.submitter);
+  g_assert_false (decide_for (&c, &principal));
+  g_hash_table_remove_all (allowed);
+  g_hash_table_add (allowed, (gpointer)&principal);
+  g_assert_true (decide_for (&c, &principal));
+}
+
+/* Neither the payer nor the principal passes on the privileges that it has as the owner. */
+static void
+test_standby_job_is_never_the_owners (void)
+{
+  for (guint is_payer = 0; is_payer < 2; is_payer++)
+    {
+      Case c = acceptable ();
+
+      c.state.peer_id = is_payer ? c.submitter : principal;
+      g_assert_true (decide_for (&c, &principal));
+      Case paused = c, loaded = c, unpaid = c;
+      paused.policy.paused_reason = "paused";
+      paused.policy.admits_own_jobs = TRUE;
+      g_assert_false (decide_for (&paused, &principal));
+      loaded.policy.slots_withheld = 1;
+      g_assert_false (decide_for (&loaded, &principal));
+      unpaid.request.max_price_ucredits = 999;
+      g_assert_false (decide_for (&unpaid, &principal));
+    }
+}
+
 static void
 test_terms_match_request (void)
 {
@@ -340,6 +385,8 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   ADD ("accepts-valid-request", test_accepts_valid_request);
+  ADD ("allowed-list-applies-to-the-principal", test_allowed_list_applies_to_the_principal);
+  ADD ("standby-job-is-never-the-owners", test_standby_job_is_never_the_owners);
   ADD ("refuses-when-not-hosting", test_refuses_when_not_hosting);
   ADD ("refuses-the-job-id-of-another-node", test_refuses_the_job_id_of_another_node);
   ADD ("refuses-when-paused", test_refuses_when_paused);

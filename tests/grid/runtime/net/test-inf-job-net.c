@@ -470,6 +470,44 @@ test_rejects_job_id_of_another_submitter (Fixture *fixture, gconstpointer data)
   g_assert_error (error, INF_ERROR, INF_ERROR_DENIED);
 }
 
+static InfLinkChannel *
+access_as_guest (Fixture *fixture, const guint8 *job_id, GError **error)
+{
+  g_autoptr (GAsyncResult) result = NULL;
+
+  inf_job_net_access_async (fixture->net, job_id, &fixture->self, NULL, on_result, &result);
+  while (!result)
+    g_main_context_iteration (NULL, TRUE);
+  return inf_job_net_member_access_finish (result, error);
+}
+
+static void
+test_gives_access_only_to_the_named_guest (Fixture *fixture, gconstpointer data)
+{
+  g_autoptr (InfKeypair) standby = inf_keypair_generate ();
+  g_autoptr (GPtrArray) participants = inf_record_list_new ();
+  g_autoptr (InfSandbox) sandbox = g_object_new (INF_TYPE_SANDBOX, NULL);
+  g_autoptr (GError) error = NULL;
+  guint8 job_id[INF_JOB_ID_SIZE_BYTES];
+
+  inf_owned_id_generate (inf_keypair_get_peer_id (standby), job_id);
+  g_ptr_array_add (participants, inf_participant_new (1, inf_keypair_get_public_key (standby), 1));
+  g_ptr_array_add (participants,
+                   inf_participant_new (2, inf_keypair_get_public_key (fixture->keypair), 1));
+  InfJobNetMember *host = inf_job_net_join (fixture->net, job_id, 2, participants, sandbox, NULL);
+  inf_job_net_member_allow_access (host, inf_keypair_get_peer_id (standby));
+  g_assert_null (access_as_guest (fixture, job_id, &error));
+  g_assert_error (error, INF_ERROR, INF_ERROR_DENIED);
+
+  inf_job_net_member_allow_access (host, &fixture->self);
+  g_autoptr (InfLinkChannel) channel = access_as_guest (fixture, job_id, NULL);
+  g_assert_nonnull (channel);
+  g_assert_cmpuint (sandbox->inner->len, ==, 1);
+  inf_job_net_member_leave (host);
+  while (!inf_link_channel_is_closed (channel))
+    g_main_context_iteration (NULL, TRUE);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -483,6 +521,7 @@ main (int argc, char **argv)
   ADD ("counts-pending-streams", test_counts_pending_streams);
   ADD ("retries-only-after-timeout", test_retries_only_after_timeout);
   ADD ("closing-a-stream-frees-its-permit", test_closing_a_stream_frees_its_permit);
+  ADD ("gives-access-only-to-the-named-guest", test_gives_access_only_to_the_named_guest);
   ADD ("limit-is-per-job", test_limit_is_per_job);
   ADD ("ends-streams-when-a-participant-leaves", test_ends_streams_when_a_participant_leaves);
   g_test_add ("/job-net/rejects-job-id-of-another-submitter", Fixture, NULL, set_up,
