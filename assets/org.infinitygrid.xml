@@ -509,8 +509,9 @@
       <arg name="language" type="s" direction="in"/>
       <arg name="tasks" type="aa{sv}" direction="out"/>
     </method>
-    <!-- Returns the newest 1000 jobs, newest first. FILTER is a state, "active", "" for all, or
-         "undelivered" for jobs whose outputs were lost, withheld or not copied. -->
+    <!-- Returns the newest 1000 jobs, newest first. FILTER is a state, "active", "" for all,
+         "undelivered" for jobs whose outputs were lost, withheld or not copied, or a pattern of
+         names such as "night-*". -->
     <method name="List">
       <arg name="filter" type="s" direction="in"/>
       <arg name="jobs" type="aa{sv}" direction="out"/>

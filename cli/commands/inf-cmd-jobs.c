@@ -18,11 +18,13 @@
 #include "cli/job/inf-remedy-hint.h"
 #include "cli/job/inf-report.h"
 #include "cli/job/inf-watch.h"
+#include "common/inf-display.h"
 #include "common/inf-error.h"
 #include "common/inf-hint.h"
 #include "common/inf-quantity.h"
 #include "libinfinity/client/inf-client.h"
 #include "libinfinity/client/inf-reply.h"
+#include "libinfinity/spec/inf-job-name.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -334,6 +336,94 @@ find_array (InfDBusJobs1 *jobs, const char *text, const char **ret_indices)
              : NULL;
 }
 
+/* The matches of a pattern that a command applies to.
+ * @lack: completes "no job that matches 'x' …" */
+typedef struct
+{
+  gboolean (*includes) (const InfJobView *job);
+  const char *lack;
+} Selection;
+
+static gboolean
+is_active (const InfJobView *job)
+{
+  return job->state < INF_JOB_DONE;
+}
+
+static gboolean
+is_finished (const InfJobView *job)
+{
+  return !is_active (job);
+}
+
+static gboolean
+can_retry (const InfJobView *job)
+{
+  return job->can_retry || *job->save_error;
+}
+
+static gboolean
+is_pattern (InfDBusJobs1 *jobs, const char *text)
+{
+  const char *indices;
+
+  if (!inf_job_name_is_pattern (text))
+    return FALSE;
+  g_autoptr (InfJobView) array = find_array (jobs, text, &indices);
+  return !array || !array->is_array;
+}
+
+/* Appends the names of the jobs that match @pattern to @names, oldest first.
+ * @selection: (nullable): without one, all matches count */
+static gboolean
+add_matches (InfDBusJobs1 *jobs, const char *pattern, const Selection *selection, GPtrArray *names,
+             GError **error)
+{
+  static const char *const keys[] = { "id", "name", "state", "can-retry", "save-error", NULL };
+  g_autoptr (GVariant) rows = list_rows (jobs, &(Listing){ pattern, .keys = keys }, error);
+  g_autoptr (GPtrArray) matches
+      = rows ? inf_record_list_from_variant (&inf_job_view_type, rows, error) : NULL;
+  guint n_before = names->len;
+
+  if (!matches)
+    return FALSE;
+  if (matches->len == 0)
+    return inf_error_set (error, INF_ERROR_NOT_FOUND, "no job matches '%s'", pattern);
+  for (guint i = matches->len; i > 0; i--)
+    {
+      const InfJobView *job = matches->pdata[i - 1];
+
+      if (!selection || selection->includes (job))
+        g_ptr_array_add (names, g_strdup (job->name));
+    }
+  if (selection && names->len == n_before)
+    return inf_error_set (error, INF_ERROR_NOT_FOUND, "no job that matches '%s' %s", pattern,
+                          selection->lack);
+  return TRUE;
+}
+
+/* Returns: (transfer full) (nullable): @arguments with each pattern replaced by its matches, and
+ *   without repetitions */
+static char **
+expand_patterns (InfDBusJobs1 *jobs, char **arguments, const Selection *selection, GError **error)
+{
+  g_autoptr (GPtrArray) names = g_ptr_array_new_with_free_func (g_free);
+  g_autoptr (GHashTable) seen = g_hash_table_new (g_str_hash, g_str_equal);
+  g_autoptr (GStrvBuilder) unique = g_strv_builder_new ();
+
+  for (char **text = arguments; *text; text++)
+    {
+      if (!is_pattern (jobs, *text))
+        g_ptr_array_add (names, g_strdup (*text));
+      else if (!add_matches (jobs, *text, selection, names, error))
+        return NULL;
+    }
+  for (guint i = 0; i < names->len; i++)
+    if (g_hash_table_add (seen, names->pdata[i]))
+      g_strv_builder_add (unique, names->pdata[i]);
+  return g_strv_builder_end (unique);
+}
+
 static int
 print_task_log (InfDBusJobs1 *jobs, const char *id, const char *index_text, int n_lines,
                 InfLogOutput *output, GError **error)
@@ -531,6 +621,25 @@ cancel_jobs (InfDBusJobs1 *jobs, char **arguments, GError **error)
   return INF_EXIT_FAILURE;
 }
 
+/* The newest match comes first. Otherwise its dependents would fail, and queued jobs would start.
+ */
+static int
+cancel_matches (InfDBusJobs1 *jobs, char **arguments, GError **error)
+{
+  const Selection active = { is_active, "is active" };
+  g_auto (GStrv) names = expand_patterns (jobs, arguments, &active, error);
+
+  if (!names)
+    return INF_EXIT_FAILURE;
+  if (g_strv_equal ((const char *const *)names, (const char *const *)arguments))
+    return cancel_jobs (jobs, names, error);
+  guint n_names = g_strv_length (names);
+  g_autofree char **reversed = g_new0 (char *, n_names + 1);
+  for (guint i = 0; i < n_names; i++)
+    reversed[i] = names[n_names - 1 - i];
+  return cancel_jobs (jobs, reversed, error);
+}
+
 static int
 run_cancel (char **arguments, GError **error)
 {
@@ -542,7 +651,7 @@ run_cancel (char **arguments, GError **error)
     }
   InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
   if (jobs && !opt_all)
-    return cancel_jobs (jobs, arguments, error);
+    return cancel_matches (jobs, arguments, error);
 
   /* The newest job comes first, so queued jobs don't start on the hosts that become free. */
   g_autoptr (GVariant) rows = jobs ? list_rows (jobs, &(Listing){ "active" }, error) : NULL;
@@ -745,18 +854,12 @@ send_missing (InfDBusJobs1 *jobs, const char *name, GVariant *limits, int *ret_s
 }
 
 static int
-run_retry (char **arguments, GError **error)
+retry_job (InfDBusJobs1 *jobs, const char *name, GVariant *limits, gboolean is_alone,
+           GError **error)
 {
-  g_autoptr (GVariant) limits = inf_record_options_parse (&limit_options, error);
-
-  if (!limits)
-    return INF_EXIT_USAGE;
-  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
-  g_autofree char *name = jobs ? choose_job (arguments[0], error) : NULL;
-  if (!name)
-    return INF_EXIT_FAILURE;
   const char *indices;
   g_autoptr (InfJobView) array = find_array (jobs, name, &indices);
+
   if (array && array->is_array)
     {
       g_autofree char *quoted = inf_hint_quote (array->name);
@@ -789,8 +892,66 @@ run_retry (char **arguments, GError **error)
   if (!job)
     return INF_EXIT_FAILURE;
   inf_job_report_retry (job);
-  advise_to_wait (job);
+  if (is_alone)
+    advise_to_wait (job);
   return INF_EXIT_SUCCESS;
+}
+
+/* The oldest job comes first, because a job can depend only on older ones. One job that cannot be
+ * retried does not stop the others. */
+static int
+retry_matches (InfDBusJobs1 *jobs, char *pattern, GVariant *limits, GError **error)
+{
+  const Selection retriable = { can_retry, "can be retried" };
+  g_auto (GStrv) names = expand_patterns (jobs, (char *[]){ pattern, NULL }, &retriable, error);
+  g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
+
+  if (!names)
+    return INF_EXIT_FAILURE;
+  if (!names[1])
+    return retry_job (jobs, names[0], limits, TRUE, error);
+  for (char **name = names; *name; name++)
+    {
+      g_autoptr (GError) problem = NULL;
+      int status = retry_job (jobs, *name, limits, FALSE, &problem);
+
+      /* The user has interrupted the command, or declined a question. */
+      if (g_error_matches (problem, INF_ERROR, INF_ERROR_CANCELLED) || (!problem && status > 128))
+        {
+          if (problem)
+            g_propagate_error (error, g_steal_pointer (&problem));
+          return status;
+        }
+      if (problem)
+        {
+          g_dbus_error_strip_remote_error (problem);
+          inf_terminal_message ("%s: %s", *name, problem->message);
+        }
+      if (status != INF_EXIT_SUCCESS)
+        g_strv_builder_add (builder, *name);
+    }
+  g_auto (GStrv) failed = g_strv_builder_end (builder);
+  if (!failed[0])
+    return INF_EXIT_SUCCESS;
+  g_autofree char *shown = inf_display_strv (failed);
+  inf_error_set (error, INF_ERROR_FAILED, "could not retry %s", shown);
+  return INF_EXIT_FAILURE;
+}
+
+static int
+run_retry (char **arguments, GError **error)
+{
+  g_autoptr (GVariant) limits = inf_record_options_parse (&limit_options, error);
+
+  if (!limits)
+    return INF_EXIT_USAGE;
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
+  g_autofree char *name = jobs ? choose_job (arguments[0], error) : NULL;
+  if (!name)
+    return INF_EXIT_FAILURE;
+  if (arguments[0] && is_pattern (jobs, name))
+    return retry_matches (jobs, name, limits, error);
+  return retry_job (jobs, name, limits, TRUE, error);
 }
 
 static const InfColumn file_columns[] = {
@@ -891,49 +1052,76 @@ run_rm (char **arguments, GError **error)
   InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
   if (jobs && !arguments[0])
     return remove_old (jobs, before_unix_us, error);
-  for (guint i = 0; jobs && arguments[i]; i++)
-    if (!inf_dbus_jobs1_call_remove_sync (jobs, arguments[i], NULL, error))
+  const Selection finished = { is_finished, "has finished" };
+  g_auto (GStrv) names = jobs ? expand_patterns (jobs, arguments, &finished, error) : NULL;
+  if (!names)
+    return INF_EXIT_FAILURE;
+  for (char **name = names; *name; name++)
+    if (!inf_dbus_jobs1_call_remove_sync (jobs, *name, NULL, error))
       return INF_EXIT_FAILURE;
-  return jobs ? INF_EXIT_SUCCESS : INF_EXIT_FAILURE;
+  return INF_EXIT_SUCCESS;
 }
 
 static gboolean
-check_jobs_exist (char **names, GError **error)
+check_jobs_exist (InfDBusJobs1 *jobs, char **names, GError **error)
 {
-  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
-
-  for (; jobs && *names; names++)
+  for (; *names; names++)
     {
+      if (is_pattern (jobs, *names))
+        continue;
       g_autoptr (InfJobView) job = inf_client_fetch_job (jobs, *names, error);
-
       if (!job)
         return FALSE;
     }
-  return jobs != NULL;
+  return TRUE;
 }
 
-/* Returns the status of the first job in the list that has failed. */
+/* Returns the status of the first job in @names that has failed. */
+static int
+wait_for_jobs (char **names, GError **error)
+{
+  g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
+  gboolean is_interrupted = FALSE;
+  int status = 0;
+
+  for (guint i = 0; names[i]; i++)
+    {
+      /* An outcome can start with lines that don't name their job. */
+      if (i > 0 && !inf_list_options.is_quiet)
+        inf_terminal_message ("\nWaiting for job %s.", names[i]);
+      int own_status = wait_for_job (names[i], &is_interrupted, error);
+      if (status == 0 || is_interrupted)
+        status = own_status;
+      if (*error || is_interrupted)
+        return status;
+      if (own_status != 0)
+        g_strv_builder_add (builder, names[i]);
+    }
+
+  g_auto (GStrv) failed = g_strv_builder_end (builder);
+  g_autofree char *shown = inf_display_strv (failed);
+  if (failed[0] && names[1] && !inf_list_options.is_quiet)
+    inf_terminal_message ("\n%u of %u jobs did not succeed: %s.", g_strv_length (failed),
+                          g_strv_length (names), shown);
+  return status;
+}
+
 static int
 run_wait (char **arguments, GError **error)
 {
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
+
   /* A mistyped name would otherwise be reported only when the jobs before it have ended. */
-  if (!check_jobs_exist (arguments, error))
+  if (!jobs || !check_jobs_exist (jobs, arguments, error))
     return INF_EXIT_FAILURE;
-
-  g_autofree char *first = choose_job (arguments[0], error);
-  gboolean is_interrupted = FALSE;
-  int status = first ? wait_for_job (first, &is_interrupted, error) : INF_EXIT_FAILURE;
-
-  for (guint i = 1; i < g_strv_length (arguments) && !*error && !is_interrupted; i++)
+  if (!arguments[0])
     {
-      /* An outcome can start with lines that don't name their job. */
-      if (!inf_list_options.is_quiet)
-        inf_terminal_message ("\nWaiting for job %s.", arguments[i]);
-      int later_status = wait_for_job (arguments[i], &is_interrupted, error);
-      if (status == 0 || is_interrupted)
-        status = later_status;
+      g_autofree char *newest = choose_job (NULL, error);
+
+      return newest ? wait_for_job (newest, NULL, error) : INF_EXIT_FAILURE;
     }
-  return status;
+  g_auto (GStrv) names = expand_patterns (jobs, arguments, NULL, error);
+  return names ? wait_for_jobs (names, error) : INF_EXIT_FAILURE;
 }
 
 static const GOptionEntry list_options[] = {
@@ -1018,8 +1206,10 @@ const InfCommand inf_commands_jobs[] = {
   { .name = "job cancel",
     .arguments = "[JOB…]",
     .summary = "Cancel jobs",
-    .details = "JOB_INDEX or JOB_[INDICES] cancels only those tasks of an array.",
+    .details = "A pattern cancels all active jobs whose names match. "
+               "JOB_INDEX or JOB_[INDICES] cancels only those tasks of an array.",
     .examples = "infinity job cancel melt-1 melt-2\n"
+                "infinity job cancel 'night-*'\n"
                 "infinity job cancel sim-1_7 'sim-1_[10-20]'",
     .options = cancel_options,
     .max_arguments = INF_ANY_NUMBER,
@@ -1029,6 +1219,7 @@ const InfCommand inf_commands_jobs[] = {
     .summary = "Resume a failed or cancelled job, or one with a silent host",
     .details
     = "The default is the newest job. "
+      "A pattern retries all matching jobs that can be retried, oldest first. "
       "A job that has ended uses your files as they are now, including its earlier outputs. "
       "It starts from its last checkpoint, if it has one. It gets a new maximum cost at the "
       "current prices, so this also starts a job that waits because a price has risen. "
@@ -1036,6 +1227,7 @@ const InfCommand inf_commands_jobs[] = {
       "A result that could not be saved is saved first. If only saving had failed, the job does "
       "not run again.",
     .examples = "infinity job retry melt-1\n"
+                "infinity job retry 'night-*'\n"
                 "infinity job retry --time-limit 2h --memory 8G sim-1",
     .options = retry_options,
     .record_options = &limit_options,
@@ -1095,7 +1287,8 @@ const InfCommand inf_commands_jobs[] = {
   { .name = "job rm",
     .arguments = "[JOB…]",
     .summary = "Remove finished jobs and their logs, but keep their results",
-    .details = "A removed job cannot be retried, because its saved inputs are deleted.",
+    .details = "A removed job cannot be retried, because its saved inputs are deleted. "
+               "A pattern removes all finished jobs whose names match.",
     .examples = "infinity job rm melt-1\n"
                 "infinity job rm --older-than 30d",
     .options = inf_older_than_options,
@@ -1105,9 +1298,11 @@ const InfCommand inf_commands_jobs[] = {
   { .name = "job wait",
     .arguments = "[JOB…]",
     .summary = "Wait for jobs to end and exit with their status, like 'run'",
-    .details
-    = "The default is the newest job. The status is that of the first job in the list that fails.",
-    .examples = "infinity job wait melt-1 melt-2",
+    .details = "The default is the newest job. A pattern stands for all jobs whose names match, "
+               "oldest first. "
+               "The status is that of the first job in the list that fails.",
+    .examples = "infinity job wait melt-1 melt-2\n"
+                "infinity job wait 'night-*'",
     .options = wait_options,
     .max_arguments = INF_ANY_NUMBER,
     .words = INF_WORDS_JOBS,

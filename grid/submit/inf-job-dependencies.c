@@ -7,6 +7,7 @@
 #include "grid/submit/result/inf-job-delivery.h"
 #include "libinfinity/spec/inf-dependency.h"
 #include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-job-name.h"
 #include "results/inf-result-file.h"
 #include "results/inf-result-path.h"
 
@@ -19,28 +20,164 @@
 
 #define AWAITED_KEY "awaited-jobs"
 
-/* Returns whether @name has the form JOB_INDEX. */
+/* Returns whether @name has the form JOB_INDEX or JOB_[INDICES]. */
 static gboolean
 names_task (InfJobStore *store, const char *name)
 {
   const char *end = strrchr (name, '_');
-  g_autofree char *start
-      = end && g_ascii_isdigit (end[1]) ? g_strndup (name, (gsize)(end - name)) : NULL;
+  gboolean has_index = end && (g_ascii_isdigit (end[1]) || end[1] == '[');
+  g_autofree char *start = has_index ? g_strndup (name, (gsize)(end - name)) : NULL;
   g_autoptr (InfJob) job = start ? inf_job_store_get (store, start, NULL) : NULL;
 
   return job != NULL;
+}
+
+/* Returns: (transfer full) (nullable) (element-type InfJob): the matches, oldest first */
+static GPtrArray *
+find_matches (InfJobStore *store, const char *pattern, GError **error)
+{
+  guint total;
+  g_autoptr (InfJobRows) rows = inf_job_store_select_matching (
+      store, pattern, 0, INF_JOB_SPEC_MAX_DEPENDENCIES, &total, error);
+
+  if (!rows)
+    return NULL;
+  if (total > INF_JOB_SPEC_MAX_DEPENDENCIES)
+    {
+      inf_error_set (error, INF_ERROR_INVALID,
+                     "'%s' matches %u jobs, but a job can depend on at most %d" INF_HINT
+                     "remove old jobs with 'infinity job rm', or submit the jobs as an array",
+                     pattern, total, INF_JOB_SPEC_MAX_DEPENDENCIES);
+      return NULL;
+    }
+  g_autoptr (GPtrArray) jobs = inf_record_list_new ();
+  for (guint i = inf_job_rows_get_n (rows); i > 0; i--)
+    {
+      InfJob *job = inf_job_rows_read (rows, i - 1);
+
+      if (job)
+        g_ptr_array_add (jobs, job);
+    }
+  if (jobs->len > 0)
+    return g_steal_pointer (&jobs);
+  inf_error_set (error, INF_ERROR_NOT_FOUND, "no job matches '%s'", pattern);
+  return NULL;
+}
+
+/* Returns: (transfer full) (nullable) (element-type InfJob): the jobs that @name stands for */
+static GPtrArray *
+find_jobs (InfJobStore *store, const char *name, GError **error)
+{
+  if (inf_job_name_is_pattern (name))
+    return find_matches (store, name, error);
+  g_autoptr (InfJob) job = inf_job_store_get (store, name, error);
+  if (!job)
+    return NULL;
+
+  /* A number from another cluster must not pass as the prefix of an id. */
+  g_autofree char *number = inf_job_id_to_slurm (job->id_text);
+  if (!name[strspn (name, G_CSET_DIGITS)] && !g_str_equal (name, number))
+    {
+      inf_error_set (error, INF_ERROR_NOT_FOUND, "no such job '%s'", name);
+      return NULL;
+    }
+  GPtrArray *jobs = inf_record_list_new ();
+  g_ptr_array_add (jobs, g_steal_pointer (&job));
+  return jobs;
+}
+
+/* Returns whether @earlier has ended in a way that @dependency does not accept. */
+static gboolean
+has_ended_otherwise (const InfJob *earlier, const char *dependency)
+{
+  if (!inf_job_is_finished (earlier))
+    return FALSE;
+  gboolean is_done = inf_job_get_state (earlier) == INF_JOB_DONE;
+  g_auto (GStrv) pending = inf_job_delivery_list_pending (earlier);
+  if (is_done && pending[0] && !inf_dependency_is_met (dependency, FALSE))
+    return TRUE;
+  return !inf_dependency_is_met (dependency, is_done && !inf_job_is_delivery_incomplete (earlier));
+}
+
+/* Refuses the pattern in @dependency if one of its @matches would fail the new job at once. Only
+ * the user knows whether that match is a leftover, or a failure that matters. */
+static gboolean
+check_matches (const char *dependency, const GPtrArray *matches, GError **error)
+{
+  const char *pattern = inf_dependency_get_job (dependency);
+  g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
+  g_autoptr (GString) words = g_string_new (NULL);
+
+  for (guint i = 0; i < matches->len; i++)
+    {
+      const InfJob *job = matches->pdata[i];
+
+      if (!has_ended_otherwise (job, dependency))
+        continue;
+      g_autofree char *quoted = inf_hint_quote (job->name);
+      g_strv_builder_add (builder, job->name);
+      g_string_append_printf (words, " %s", quoted);
+    }
+  g_auto (GStrv) names = g_strv_builder_end (builder);
+  if (!names[0])
+    return TRUE;
+
+  g_autofree char *shown = inf_display_strv (names);
+  g_autofree char *quoted_pattern = inf_hint_quote (pattern);
+  if (g_strv_length (names) > INF_DISPLAY_MAX_NAMES)
+    g_string_printf (words, " %s", quoted_pattern);
+  if (inf_dependency_is_met (dependency, FALSE))
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "'%s' matches %s, which succeeded, so the job could never start" INF_HINT
+                          "to leave such jobs out, run: infinity job rm%s",
+                          pattern, shown, words->str);
+  return inf_error_set (
+      error, INF_ERROR_INVALID,
+      "'%s' matches %s, which ended without success or without delivering all outputs" INF_HINT
+      "retry such jobs first, use afterany, or leave them out with: infinity job rm%s",
+      pattern, shown, words->str);
+}
+
+/* Adds @dependency to @resolved once for each of its jobs, with the job's full id. */
+static gboolean
+resolve_one (InfJobStore *store, const char *dependency, GPtrArray *resolved, GError **error)
+{
+  const char *name = inf_dependency_get_job (dependency);
+  g_autoptr (GError) problem = NULL;
+  g_autoptr (GPtrArray) jobs = find_jobs (store, name, &problem);
+
+  if (!jobs && inf_error_is_not_found (problem) && names_task (store, name))
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "a dependency on one task ('%s') is not supported; name the whole array",
+                          name);
+  if (!jobs)
+    return inf_error_set (error, INF_ERROR_INVALID, "invalid dependency: %s", problem->message);
+  if (inf_job_name_is_pattern (name) && !check_matches (dependency, jobs, error))
+    return FALSE;
+  for (guint i = 0; i < jobs->len; i++)
+    {
+      const InfJob *job = jobs->pdata[i];
+      g_autofree char *item
+          = g_strdup_printf ("%.*s%s", (int)(name - dependency), dependency, job->id_text);
+
+      if (!g_ptr_array_find_with_equal_func (resolved, item, g_str_equal, NULL))
+        g_ptr_array_add (resolved, g_steal_pointer (&item));
+    }
+  return TRUE;
 }
 
 /**
  * inf_job_dependencies_resolve:
  * @error: #INF_ERROR_INVALID
  *
- * Rewrites the dependencies of a new job, so that each has one condition and one full job id.
+ * Rewrites the dependencies of a new job, so that each has one condition and one full job id. A
+ * pattern stands for all jobs that match it now, whether they have ended or not.
  */
 gboolean
 inf_job_dependencies_resolve (InfJobStore *store, InfJobSpec *spec, GError **error)
 {
   g_autofree char *text = g_strjoinv (",", spec->after);
+  g_autoptr (GPtrArray) resolved = g_ptr_array_new_with_free_func (g_free);
 
   if (!spec->after[0])
     return TRUE;
@@ -51,28 +188,18 @@ inf_job_dependencies_resolve (InfJobStore *store, InfJobSpec *spec, GError **err
   g_auto (GStrv) all = inf_dependency_parse (text, error);
   if (!all)
     return FALSE;
-  if (g_strv_length (all) > INF_JOB_SPEC_MAX_DEPENDENCIES)
+  gboolean has_too_many = g_strv_length (all) > INF_JOB_SPEC_MAX_DEPENDENCIES;
+  for (char **item = all; *item && !has_too_many; item++)
+    {
+      if (!resolve_one (store, *item, resolved, error))
+        return FALSE;
+      has_too_many = resolved->len > INF_JOB_SPEC_MAX_DEPENDENCIES;
+    }
+  if (has_too_many)
     return inf_error_set (error, INF_ERROR_INVALID, "a job can depend on at most %d jobs",
                           INF_JOB_SPEC_MAX_DEPENDENCIES);
-  for (char **item = all; *item; item++)
-    {
-      const char *name = inf_dependency_get_job (*item);
-      g_autoptr (GError) problem = NULL;
-      g_autoptr (InfJob) job = inf_job_store_get (store, name, &problem);
-      g_autofree char *number = job ? inf_job_id_to_slurm (job->id_text) : NULL;
-
-      /* A number from another cluster must not pass as the prefix of an id. */
-      if (job && !name[strspn (name, G_CSET_DIGITS)] && !g_str_equal (name, number))
-        inf_error_set (&problem, INF_ERROR_NOT_FOUND, "no such job '%s'", name);
-      if (!job && names_task (store, name))
-        return inf_error_set (
-            error, INF_ERROR_INVALID,
-            "a dependency on one task ('%s') is not supported; name the whole array", name);
-      if (problem)
-        return inf_error_set (error, INF_ERROR_INVALID, "invalid dependency: %s", problem->message);
-      inf_set_string (item, g_strdup_printf ("%.*s%s", (int)(name - *item), *item, job->id_text));
-    }
-  inf_set_strv (&spec->after, g_steal_pointer (&all));
+  g_ptr_array_add (resolved, NULL);
+  inf_set_strv (&spec->after, (char **)g_ptr_array_steal (resolved, NULL));
   return TRUE;
 }
 
@@ -100,13 +227,17 @@ inf_job_dependencies_find_predecessors (InfJobStore *store, const InfJobSpec *sp
 
   for (char **item = direct; item && *item; item++)
     {
-      g_autoptr (InfJob) job = inf_job_store_get (store, inf_dependency_get_job (*item), NULL);
+      /* The dependencies of a preview are not resolved. */
+      g_autoptr (GPtrArray) jobs = find_jobs (store, inf_dependency_get_job (*item), NULL);
 
-      if (!job)
-        continue;
-      inf_job_dependencies_add_predecessor (findings, job->name);
-      for (char **name = job->findings->predecessors; *name; name++)
-        inf_job_dependencies_add_predecessor (findings, *name);
+      for (guint i = 0; jobs && i < jobs->len; i++)
+        {
+          const InfJob *job = jobs->pdata[i];
+
+          inf_job_dependencies_add_predecessor (findings, job->name);
+          for (char **name = job->findings->predecessors; *name; name++)
+            inf_job_dependencies_add_predecessor (findings, *name);
+        }
     }
 }
 

@@ -4,8 +4,8 @@
 
 #include <string.h>
 
-/* A condition and its jobs. Slurm's "?" for alternatives is not supported. */
-#define DEPENDENCY_ITEM "^after(ok|any|notok)(:[^:?]+)+$"
+/* A condition and its jobs or patterns. Slurm's "?" for alternatives is not supported. */
+#define DEPENDENCY_ITEM "^(?!.*\\?(after[a-z]*:|singleton$))after(ok|any|notok)(:[^:]+)+$"
 
 /**
  * inf_dependency_parse:

@@ -2,6 +2,7 @@
 
 #include "libinfinity/spec/inf-workflow-files.h"
 
+#include <fnmatch.h>
 #include <string.h>
 
 #define FILE_NAME_MAX_BYTES 255
@@ -65,6 +66,20 @@ is_file_name (const char *name, gsize length)
         return FALSE;
     }
   return is_printable (name, length);
+}
+
+/* Returns whether @text has a wildcard. A job with exactly that name takes precedence. */
+gboolean
+inf_job_name_is_pattern (const char *text)
+{
+  return strpbrk (text, "*?[") != NULL;
+}
+
+/* Returns whether the whole of @name matches @pattern, as in a shell. */
+gboolean
+inf_job_name_matches (const char *name, const char *pattern)
+{
+  return fnmatch (pattern, name, 0) == 0;
 }
 
 /**

@@ -8,6 +8,8 @@
 #define INF_JOB_PATH_MAX_BYTES 3000
 #define INF_JOB_PATH_MAX_DEPTH 60
 
+gboolean inf_job_name_is_pattern (const char *text);
+gboolean inf_job_name_matches (const char *name, const char *pattern);
 gboolean inf_job_name_is_safe (const char *name);
 gboolean inf_file_name_is_printable (const char *name);
 gboolean inf_job_path_is_safe (const char *path);

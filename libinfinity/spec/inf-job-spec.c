@@ -283,7 +283,7 @@ static const InfField fields[] = {
     .default_help = "no limit" },
   { "after", INF_STRV (InfJobSpec, after), .max = INF_JOB_SPEC_MAX_DEPENDENCIES,
     .flags = INF_FIELD_OPTIONAL, .key = "After", .option = "after", .placeholder = "JOB",
-    .help = "Start when JOB has succeeded, with its output files" },
+    .help = "Start when JOB or all matches of a pattern have succeeded, with their outputs" },
   { "max-cost-ucredits", INF_UINT64 (InfJobSpec, max_cost_ucredits),
     INF_PRESENCE (InfJobSpec, has_max_cost), .unit = INF_UNIT_MICROCREDITS, .max = G_MAXINT64,
     .help = "The most that the job may cost: the `worst-case` of the plan that the user saw",

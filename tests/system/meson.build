@@ -310,6 +310,8 @@ foreach group, suite : {'basics': ['lab', 'long', 'root', 'sanitized'], 'numba':
 endforeach
 test('grid-dependent-jobs', find_program('test-dependent-jobs.py'), args: meson.project_build_root(),
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
+test('grid-job-patterns', find_program('test-job-patterns.py'), args: meson.project_build_root(),
+  suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 test('grid-projects', find_program('test-projects.py'), args: meson.project_build_root(),
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 test('grid-places', find_program('test-places.py'), args: meson.project_build_root(),

@@ -25,6 +25,7 @@
 #include "libinfinity/spec/inf-activation.h"
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "libinfinity/spec/inf-host-slots.h"
+#include "libinfinity/spec/inf-job-name.h"
 #include "libinfinity/spec/inf-job-script.h"
 #include "results/inf-result-merger.h"
 #include "results/inf-result-path.h"
@@ -922,8 +923,10 @@ list_jobs (InfOp *op, const char *filter, guint offset, guint limit, Listing for
 {
   InfJobQueue *jobs = inf_node_get_jobs (op->node);
   Listing *listing = inf_op_set_data (op, &form, sizeof form);
+  gboolean is_pattern = inf_job_name_is_pattern (filter);
 
-  if (!g_str_equal (filter, INF_JOB_FILTER_ALL) && !g_str_equal (filter, INF_JOB_FILTER_ACTIVE)
+  if (!is_pattern && !g_str_equal (filter, INF_JOB_FILTER_ALL)
+      && !g_str_equal (filter, INF_JOB_FILTER_ACTIVE)
       && !g_str_equal (filter, INF_JOB_FILTER_UNDELIVERED)
       && !g_strv_contains (inf_job_state_names, filter))
     {
@@ -932,8 +935,12 @@ list_jobs (InfOp *op, const char *filter, guint offset, guint limit, Listing for
     }
   if (jobs)
     {
-      listing->rows = inf_job_queue_select (jobs, filter, offset, MIN (limit, MAX_LISTED),
-                                            &listing->total, error);
+      limit = MIN (limit, MAX_LISTED);
+      if (is_pattern)
+        listing->rows = inf_job_store_select_matching (inf_job_queue_get_store (jobs), filter,
+                                                       offset, limit, &listing->total, error);
+      else
+        listing->rows = inf_job_queue_select (jobs, filter, offset, limit, &listing->total, error);
       if (!listing->rows)
         return;
     }

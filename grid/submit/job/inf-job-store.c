@@ -4,6 +4,7 @@
 #include "common/inf-error.h"
 #include "common/record/inf-message.h"
 #include "grid/submit/job/inf-sent-files.h"
+#include "libinfinity/spec/inf-job-name.h"
 
 #include <string.h>
 
@@ -564,6 +565,47 @@ inf_job_store_select (InfJobStore *store, const char *filter, guint offset, guin
   g_auto (InfDbQuery) query = inf_db_query (store->db, error, sql, INF_DB_TEXT (filter),
                                             INF_DB_INT (limit), INF_DB_INT (offset));
   return read_rows (store, &query, error);
+}
+
+/* Like inf_job_store_select(), for the jobs whose names match @pattern. If a job has
+ * exactly that name, it is the only match. */
+InfJobRows *
+inf_job_store_select_matching (InfJobStore *store, const char *pattern, guint offset, guint limit,
+                               guint *ret_total, GError **error)
+{
+  /* The condition and the "+" make SQLite read only the index of names, and no job. */
+  g_auto (InfDbQuery) names = inf_db_query (
+      store->db, error, "SELECT rowid, name FROM jobs WHERE name > '' ORDER BY +rowid DESC");
+  g_autoptr (GArray) matches = g_array_new (FALSE, FALSE, sizeof (gint64));
+  g_autoptr (InfJobRows) rows = (InfJobRows *)g_ptr_array_new_with_free_func (row_free);
+  gboolean is_exact = FALSE;
+  gint64 rowid;
+
+  for (char *name; !is_exact && inf_db_next (&names, INF_DB_INTO (rowid), INF_DB_INTO (name));
+       g_free (name))
+    {
+      is_exact = g_str_equal (name, pattern);
+      if (is_exact)
+        g_array_set_size (matches, 0);
+      if (is_exact || inf_job_name_matches (name, pattern))
+        g_array_append_val (matches, rowid);
+    }
+  if (names.has_failed)
+    return NULL;
+  for (guint i = offset; i < matches->len && i - offset < limit; i++)
+    {
+      g_auto (InfDbQuery) query
+          = inf_db_query (store->db, error, "SELECT " COLUMNS " FROM jobs WHERE rowid = ?1",
+                          INF_DB_INT (g_array_index (matches, gint64, i)));
+      InfJobRows *row = read_rows (store, &query, error);
+
+      if (!row)
+        return NULL;
+      g_ptr_array_extend_and_steal ((GPtrArray *)rows, (GPtrArray *)row);
+    }
+  if (ret_total)
+    *ret_total = matches->len;
+  return g_steal_pointer (&rows);
 }
 
 /**

@@ -103,6 +103,8 @@ gboolean inf_job_store_put (InfJobStore *store, InfJob *job, GError **error);
 InfJob *inf_job_store_get (InfJobStore *store, const char *text, GError **error);
 InfJobRows *inf_job_store_select (InfJobStore *store, const char *filter, guint offset, guint limit,
                                   guint *ret_total, GError **error);
+InfJobRows *inf_job_store_select_matching (InfJobStore *store, const char *pattern, guint offset,
+                                           guint limit, guint *ret_total, GError **error);
 gboolean inf_job_store_remove (InfJobStore *store, InfJob *job, GError **error);
 gboolean inf_job_store_put_inputs (InfJobStore *store, const char *job_id, GBytes *files,
                                    GError **error);

@@ -4,6 +4,7 @@
 #include "common/inf-wire.h"
 #include "common/record/inf-message.h"
 #include "grid/submit/job/inf-job-store.h"
+#include "libinfinity/spec/inf-job-name.h"
 #include "tests/grid/submit/job/job-fixture.h"
 
 #include <glib/gstdio.h>
@@ -159,7 +160,9 @@ assert_listed (Fixture *f, const char *filter, guint offset, guint limit, guint 
   g_autoptr (GError) error = NULL;
   guint total = G_MAXUINT;
   g_autoptr (InfJobRows) rows
-      = inf_job_store_select (f->store, filter, offset, limit, &total, &error);
+      = inf_job_name_is_pattern (filter)
+            ? inf_job_store_select_matching (f->store, filter, offset, limit, &total, &error)
+            : inf_job_store_select (f->store, filter, offset, limit, &total, &error);
   g_autoptr (GString) names = g_string_new (NULL);
 
   g_assert_no_error (error);
@@ -202,6 +205,21 @@ test_lists_a_page (Fixture *f, gconstpointer data)
   assert_listed (f, INF_JOB_FILTER_ALL, 0, 0, 5, "");
   assert_listed (f, "cancelled", 1, 1, 3, "c ");
   assert_listed (f, INF_JOB_FILTER_ACTIVE, 1, 9, 2, "b ");
+}
+
+static void
+test_lists_matches (Fixture *f, gconstpointer data)
+{
+  put_new (f, 1, "a-9", TRUE);
+  put_new (f, 2, "b-?", FALSE);
+  put_new (f, 3, "b-1", FALSE);
+  put_new (f, 4, "a-10", FALSE);
+  assert_listed (f, "a-*", 0, 9, 2, "a-10 a-9 ");
+  assert_listed (f, "*", 1, 2, 4, "b-1 b-? ");
+  assert_listed (f, "[!b]-?", 0, 9, 1, "a-9 ");
+  assert_listed (f, "b-?", 0, 9, 1, "b-? ");
+  assert_listed (f, "A*", 0, 9, 0, "");
+  assert_listed (f, "[", 0, 9, 0, "");
 }
 
 static void
@@ -657,6 +675,7 @@ main (int argc, char **argv)
   ADD ("/job-store/finds-by-prefix", test_finds_by_prefix);
   ADD ("/job-store/lists", test_lists_newest_first_and_by_filter);
   ADD ("/job-store/lists-a-page", test_lists_a_page);
+  ADD ("/job-store/lists-matches", test_lists_matches);
   ADD ("/job-store/names", test_never_reuses_a_name);
   ADD ("/job-store/parts", test_stores_parts_until_result_is_saved);
   ADD ("/job-store/removes-parts", test_removes_parts_with_the_job);
