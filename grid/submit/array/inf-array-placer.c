@@ -238,6 +238,7 @@ inf_array_placer_place (InfArrayPlacer *self, InfSchedule *schedule, InfSchedule
                                     sum_funded_ucredits (self, INF_JOB_LEASE_REQUESTED, NULL));
 
   job->is_array = TRUE;
+  job->prefers_others = inf_job_is_prepaid (self->array);
   job->expected_us = G_TIME_SPAN_MINUTE + (self->longest_us ?: job->request.time_limit_us);
   job->request.min_run_us = get_min_funded_us (self);
   job->request.time_limit_us = job->request.min_run_us;
@@ -262,6 +263,12 @@ inf_array_placer_place (InfArrayPlacer *self, InfSchedule *schedule, InfSchedule
         }
       guint64 cost_ucredits
           = get_cost_ucredits (plan, inf_array_get_task_lease_us (self->array->spec));
+      /* The submitter's own slots cost nothing. */
+      if (cost_ucredits > budget_ucredits && job->prefers_others)
+        {
+          job->prefers_others = FALSE;
+          continue;
+        }
       if (cost_ucredits > budget_ucredits)
         {
           *ret_refusal = inf_plan_new_busy (&(InfCause){ .code = INF_CAUSE_ABOVE_MAX_COST,
@@ -274,6 +281,77 @@ inf_array_placer_place (InfArrayPlacer *self, InfSchedule *schedule, InfSchedule
       g_ptr_array_add (plans, g_steal_pointer (&plan));
     }
   return plans;
+}
+
+/* Returns whether @submitter is one of the hosts of @plan. */
+gboolean
+inf_array_plan_is_own (const InfPlan *plan, const InfPeerId *submitter)
+{
+  for (guint i = 0; i < plan->hosts->len; i++)
+    if (inf_peer_id_equal (&((const InfPlanHost *)plan->hosts->pdata[i])->id, submitter))
+      return TRUE;
+  return FALSE;
+}
+
+static int
+compare_own_first (gconstpointer a, gconstpointer b, gpointer submitter)
+{
+  return inf_array_plan_is_own (*(InfPlan *const *)b, submitter)
+         - inf_array_plan_is_own (*(InfPlan *const *)a, submitter);
+}
+
+/* Returns whether tasks that fit on the submitter would also fit on other nodes, even if those are
+ * now busy, paused or offline. */
+static gboolean
+fits_other_host (const InfArrayPlacer *self, const InfJobContext *context)
+{
+  g_auto (InfJobPlanner) planner = { 0 };
+
+  inf_job_planner_init (&planner, context);
+  InfPlanRequest request
+      = inf_job_planner_make_request (&planner, self->array->spec, self->array->findings);
+  if (request.hosts && request.hosts[0])
+    return request.hosts[1] != NULL;
+  /* A submitted job avoids the submitter whenever it fits elsewhere. */
+  request.is_prepaid = TRUE;
+  return inf_plan_should_avoid_submitter (&request, planner.candidates, planner.n_candidates);
+}
+
+/**
+ * inf_array_placer_share:
+ * @plans: from inf_array_placer_place(), and not empty
+ *
+ * Prepares @plans and @pool so that a submitted array continues while the submitter is off. The
+ * plans on the submitter come first, and the others then divide all remaining tasks.
+ *
+ * Returns: whether the plans on the submitter must use inf_task_pool_take_few()
+ */
+gboolean
+inf_array_placer_share (InfArrayPlacer *self, const InfJobContext *context, GPtrArray *plans,
+                        InfTaskPool *pool)
+{
+  const InfPeerId *submitter = inf_keypair_get_peer_id (context->keypair);
+
+  if (!inf_job_is_prepaid (self->array))
+    return FALSE;
+  g_ptr_array_sort_with_data (plans, compare_own_first, (gpointer)submitter);
+  if (!inf_array_plan_is_own (plans->pdata[plans->len - 1], submitter))
+    {
+      /* With a limit of one, the other batch is about to be discarded. */
+      if (pool->max_running != 1)
+        inf_task_pool_reclaim (pool, submitter);
+      return TRUE;
+    }
+  for (guint i = 0; i < self->batches->len; i++)
+    {
+      const InfBatch *batch = self->batches->pdata[i];
+
+      if (inf_batch_is_working (batch) && !inf_run_get_host (batch->run, submitter))
+        return TRUE;
+    }
+  /* A host that becomes free takes over the backlog. But under a limit of running tasks, it can
+   * start a batch only when another one has ended. */
+  return pool->max_running > 0 && fits_other_host (self, context);
 }
 
 /* Returns for how long @ucredits pay @rate_ucredits per second. The result is in whole seconds,
@@ -380,6 +458,21 @@ inf_array_placer_get_space_bytes (InfArrayPlacer *self, InfGossip *gossip, const
   return space_bytes >> MIN (2 * refusal->n_retries, 63);
 }
 
+/* Returns whether the submitter's own slots could take part in @request if they were idle. */
+static gboolean
+can_use_submitter (const InfJobPlanner *planner, const InfPlanRequest *request)
+{
+  for (guint i = 0; i < planner->n_candidates; i++)
+    {
+      InfPlanCandidate node = planner->candidates[i];
+
+      node.slots_free = node.slots_total;
+      if (node.is_self)
+        return inf_plan_can_use (request, &node);
+    }
+  return FALSE;
+}
+
 /* Estimates in @plan, which is for one task, how much of the array runs while this node is off. */
 void
 inf_array_estimate_absence (const InfJobContext *context, const InfJobSpec *spec,
@@ -387,29 +480,36 @@ inf_array_estimate_absence (const InfJobContext *context, const InfJobSpec *spec
 {
   g_auto (InfJobPlanner) planner = { 0 };
   g_auto (InfArrayRange) range = { 0 };
-  guint64 n_slots = 0;
+  guint64 task_slots = 0;
+  guint64 n_other_slots = 0;
   guint64 rate_ucredits = 0;
 
   if (!inf_array_range_parse_or_all (&range, spec->array, findings->n_tasks, NULL))
     return;
   for (guint i = 0; i < plan->hosts->len; i++)
-    n_slots += ((InfPlanHost *)plan->hosts->pdata[i])->slots;
-  n_slots *= MIN (range.max_running ?: G_MAXUINT, findings->n_tasks);
+    task_slots += ((InfPlanHost *)plan->hosts->pdata[i])->slots;
+  guint64 n_slots = task_slots * MIN (range.max_running ?: G_MAXUINT, findings->n_tasks);
   inf_job_planner_init (&planner, context);
   InfPlanRequest request = inf_job_planner_make_request (&planner, spec, findings);
+  /* Tasks that run on the submitter's slots don't show that a busy host has got its share. */
+  gboolean counts_busy_slots = !can_use_submitter (&planner, &request);
   for (guint i = 0; i < planner.n_candidates; i++)
     {
       InfPlanCandidate *node = &planner.candidates[i];
-      guint slots = (guint)MIN (node->slots_total, n_slots);
 
-      node->slots_free = node->slots_total;
+      if (counts_busy_slots)
+        node->slots_free = node->slots_total;
+      guint slots = (guint)MIN (MIN (node->slots_free, node->slots_total), n_slots);
       if (slots == 0 || node->is_self || !inf_plan_can_use (&request, node))
         continue;
       n_slots -= slots;
+      n_other_slots += slots;
       rate_ucredits
           = inf_ucredits_add (rate_ucredits, node->price_ucredits / node->slots_total * slots);
       plan->unattended_bytes += get_space_bytes (planner.peers->pdata[i], slots);
       plan->unattended_us = MIN (get_affordable_us (request.balance_ucredits / 2, rate_ucredits),
                                  MAX_UNATTENDED_US);
     }
+  if (n_other_slots < task_slots)
+    plan->unattended_us = 0;
 }

@@ -34,6 +34,9 @@ void inf_array_placer_note_end (InfArrayPlacer *self, const InfBatch *batch);
 
 GPtrArray *inf_array_placer_place (InfArrayPlacer *self, InfSchedule *schedule, InfScheduleJob *job,
                                    const InfTaskPool *pool, InfPlan **ret_refusal);
+gboolean inf_array_placer_share (InfArrayPlacer *self, const InfJobContext *context,
+                                 GPtrArray *plans, InfTaskPool *pool);
+gboolean inf_array_plan_is_own (const InfPlan *plan, const InfPeerId *submitter);
 gint64 inf_array_placer_fund (InfArrayPlacer *self, GPtrArray *plans, guint index, guint n_tasks,
                               guint64 balance_ucredits);
 gint64 inf_array_get_task_lease_us (const InfJobSpec *spec);

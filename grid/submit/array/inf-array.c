@@ -1147,6 +1147,8 @@ start_batches (InfArray *self, InfTaskPool *pool, GPtrArray *plans, guint64 bala
     return TRUE;
   if (!load_inputs (self, error))
     return FALSE;
+  const InfPeerId *submitter = inf_keypair_get_peer_id (self->driver->context->keypair);
+  gboolean limits_own = inf_array_placer_share (&self->placer, self->driver->context, plans, pool);
   for (guint i = 0; i < plans->len; i++)
     {
       InfPlan *plan = plans->pdata[i];
@@ -1154,9 +1156,12 @@ start_batches (InfArray *self, InfTaskPool *pool, GPtrArray *plans, guint64 bala
       guint64 space_bytes
           = inf_array_placer_get_space_bytes (&self->placer, self->driver->context->gossip, plan);
       guint n_shares = plans->len - i + count_releasing_slots (self);
-      g_autoptr (GArray) positions
-          = inf_task_pool_take (pool, self->inputs, &first->id, space_bytes, n_shares);
+      g_autoptr (GArray) positions = NULL;
 
+      if (limits_own && inf_array_plan_is_own (plan, submitter))
+        positions = inf_task_pool_take_few (pool, self->inputs, &first->id, space_bytes, n_shares);
+      else
+        positions = inf_task_pool_take (pool, self->inputs, &first->id, space_bytes, n_shares);
       if (positions->len == 0)
         continue;
       gint64 limit_us

@@ -733,6 +733,8 @@ send_controls (InfBatch *self, const InfTaskTable *table, guint max_length)
   controls->ends_slice = is_slice_over (self);
   if (is_shorter)
     inf_run_driver_save (self->runner->driver, NULL);
+  if (is_shorter && self->run->state == INF_JOB_RUNNING)
+    self->shortened_unix_us = g_get_real_time ();
 
   gboolean skips_same = old_skipped && g_bytes_equal (old_skipped, controls->skipped);
   gboolean has_changed = is_shorter || (skipped->len > 0 && !skips_same);
@@ -752,6 +754,20 @@ void
 inf_batch_shorten (InfBatch *self, const InfTaskTable *table, guint n_allowed)
 {
   send_controls (self, table, n_allowed);
+}
+
+/* Returns %FALSE if the host of a running batch may have missed the last cut of its list. */
+gboolean
+inf_batch_knows_its_length (const InfBatch *self)
+{
+  if (self->run->state != INF_JOB_RUNNING || !inf_batch_is_working (self))
+    return TRUE;
+  InfLeaseClient *client = get_client (self);
+  if (!client || !self->is_current)
+    return FALSE;
+  /* A cut in the future means that the clock has been set back since. */
+  return inf_lease_client_get_seen_unix_us (client) > self->shortened_unix_us
+         || self->shortened_unix_us > g_get_real_time ();
 }
 
 /* Makes the batch end as soon as its unsaved tasks allow. Call this at each update from then on. */

@@ -51,8 +51,9 @@ typedef struct
   gint64 downloaded_us;
   gint64 next_download_us;
   gint64 updated_us;
-  gint64 halted_us;       /* when its grace period began, or 0; see inf_batch_halt() */
-  gint64 current_from_us; /* when the report will have caught up after an outage */
+  gint64 halted_us;         /* when its grace period began, or 0; see inf_batch_halt() */
+  gint64 shortened_unix_us; /* when its list was last cut while it ran, or 0 */
+  gint64 current_from_us;   /* when the report will have caught up after an outage */
 } InfBatch;
 
 InfBatch *inf_batch_new (InfJobRunner *runner, const InfJob *array, const InfTaskTable *table);
@@ -82,5 +83,6 @@ void inf_batch_set_contended (InfBatch *self, gboolean is_contended);
 gboolean inf_batch_may_finish (const InfBatch *self);
 void inf_batch_update_controls (InfBatch *self, const InfTaskTable *table);
 void inf_batch_shorten (InfBatch *self, const InfTaskTable *table, guint n_allowed);
+gboolean inf_batch_knows_its_length (const InfBatch *self);
 void inf_batch_halt (InfBatch *self, const InfTaskTable *table);
 void inf_batch_stop (InfBatch *self, gboolean is_final);

@@ -11,7 +11,10 @@
  *  3. the second half of another batch's unstarted tasks (work stealing);
  *  4. overdue tasks (the backup tasks of Dean and Ghemawat 2004, "MapReduce", section 3.6).
  *
- * None of this affects correctness: if two batches finish a task, the later one is discarded. */
+ * None of this affects correctness: if two batches finish a task, the later one is discarded.
+ *
+ * The submitter's own slots stop when it is switched off. With inf_task_pool_take_few(),
+ * they get only a few tasks at a time, and the rest stay in the lists of other hosts. */
 
 #define MAX_SILENCE_US (20 * G_TIME_SPAN_SECOND)
 /* Repeating one task discards all uncommitted ones of its batch, so an older batch, which has more
@@ -19,6 +22,9 @@
 #define AGE_PER_DELAY 10
 /* Less work is not worth a lease, and could be started before the victim learns of the theft. */
 #define MIN_STOLEN_US (2 * G_TIME_SPAN_SECOND)
+/* A batch on the submitter gets this much work, so that starting it takes a small part of its time.
+ */
+#define OWN_WORK_US (15 * G_TIME_SPAN_SECOND)
 #define OVERDUE_PER_MEAN 3
 #define MIN_OVERDUE_US (10 * G_TIME_SPAN_SECOND)
 
@@ -148,6 +154,7 @@ inf_task_pool_init (InfTaskPool *self, InfTaskTable *table, GPtrArray *batches, 
   guint n_running = 0;
 
   *self = (InfTaskPool){ .slow_hosts = g_ptr_array_new (),
+                         .max_running = max_running,
                          .table = table,
                          .batches = batches,
                          .mean_us = mean_us,
@@ -183,15 +190,30 @@ inf_task_pool_clear (InfTaskPool *self)
   g_clear_pointer (&self->overdue, g_array_unref);
 }
 
-/* Shortens the list of the batch with the most to steal. Returns whether any tasks have become
- * unassigned. */
+/* Cuts the list of @batch to @length places. Appends the pending tasks that it loses to @list. */
+static void
+cut_list (InfTaskPool *self, InfBatch *batch, guint length, GArray *list)
+{
+  g_assert (length >= batch->report.next_place);
+  for (guint place = length; place < batch->run->batch.n_allowed; place++)
+    {
+      guint32 position = inf_batch_get_position (batch, place);
+
+      if (inf_task_table_is_pending (self->table, position))
+        g_array_append_val (list, position);
+    }
+  inf_batch_shorten (batch, self->table, length);
+}
+
+/* Moves at most @max_tasks from the batch with the most to steal to @list. Returns whether there
+ * were any. */
 static gboolean
-steal (InfTaskPool *self)
+steal (InfTaskPool *self, guint max_tasks, GArray *list)
 {
   InfBatch *victim = NULL;
   guint n_stolen = 0;
 
-  g_assert (self->unassigned->len == 0);
+  g_assert (list->len == 0);
   for (guint i = 0; i < self->batches->len; i++)
     {
       guint n_stealable = count_stealable (self, self->batches->pdata[i]);
@@ -205,18 +227,8 @@ steal (InfTaskPool *self)
   if (!victim)
     return FALSE;
 
-  guint end = victim->run->batch.n_allowed;
-  guint start = end - n_stolen;
-  g_assert (start >= victim->report.next_place);
-  for (guint place = start; place < end; place++)
-    {
-      guint32 position = inf_batch_get_position (victim, place);
-
-      if (inf_task_table_is_pending (self->table, position))
-        g_array_append_val (self->unassigned, position);
-    }
-  inf_batch_shorten (victim, self->table, start);
-  return self->unassigned->len > 0;
+  cut_list (self, victim, victim->run->batch.n_allowed - MIN (n_stolen, max_tasks), list);
+  return list->len > 0;
 }
 
 /* Returns whether the task's files were last sent to @host. */
@@ -269,10 +281,10 @@ must_run_alone (const InfTaskPool *self, guint position)
 }
 
 /* Moves every nth task from @source to @list, so that all slots work on the lowest indices first.
- * Tasks whose files @host already has are preferred. */
+ * Tasks whose files @host already has are preferred. It stops after @max_tasks. */
 static void
 deal (InfTaskPool *self, GArray *source, const InfArrayInputs *inputs, const InfPeerId *host,
-      guint64 space_bytes, guint n_batches, GArray *list)
+      guint64 space_bytes, guint n_batches, guint max_tasks, GArray *list)
 {
   guint32 *positions = (guint32 *)source->data;
   Sampler cached = { 0 };
@@ -304,8 +316,9 @@ deal (InfTaskPool *self, GArray *source, const InfArrayInputs *inputs, const Inf
           if (list->len > 0)
             {
               guint first = g_array_index (list, guint32, 0);
-              gboolean is_too_large
-                  = input_bytes > space_bytes || list_bytes > INF_BATCH_MAX_LIST_BYTES;
+              gboolean is_too_large = input_bytes > space_bytes
+                                      || list_bytes > INF_BATCH_MAX_LIST_BYTES
+                                      || list->len >= max_tasks;
 
               is_full
                   = is_too_large || must_run_alone (self, position) || must_run_alone (self, first);
@@ -318,6 +331,12 @@ deal (InfTaskPool *self, GArray *source, const InfArrayInputs *inputs, const Inf
     }
   g_assert (list->len > 0 || source->len == 0);
   g_array_set_size (source, n_left);
+}
+
+static gboolean
+is_overdue_on (const InfTaskPool *self, const InfPeerId *host)
+{
+  return g_ptr_array_find_with_equal_func (self->slow_hosts, host, inf_peer_id_equal, NULL);
 }
 
 /**
@@ -335,10 +354,99 @@ inf_task_pool_take (InfTaskPool *self, const InfArrayInputs *inputs, const InfPe
   GArray *list = g_array_new (FALSE, FALSE, sizeof (guint32));
 
   if (self->unassigned->len > 0)
-    deal (self, self->unassigned, inputs, host, space_bytes, n_batches, list);
-  else if (steal (self))
-    deal (self, self->unassigned, inputs, host, space_bytes, 1, list);
-  else if (!g_ptr_array_find_with_equal_func (self->slow_hosts, host, inf_peer_id_equal, NULL))
-    deal (self, self->overdue, inputs, host, space_bytes, n_batches, list);
+    deal (self, self->unassigned, inputs, host, space_bytes, n_batches, G_MAXUINT, list);
+  else if (steal (self, G_MAXUINT, self->unassigned))
+    deal (self, self->unassigned, inputs, host, space_bytes, 1, G_MAXUINT, list);
+  else if (!is_overdue_on (self, host))
+    deal (self, self->overdue, inputs, host, space_bytes, n_batches, G_MAXUINT, list);
+  return list;
+}
+
+/* Returns how many tasks make up OWN_WORK_US, or 0 if one is more or if none has ended. */
+static guint
+count_own_tasks (const InfTaskPool *self)
+{
+  return self->mean_us > 0 ? (guint)(OWN_WORK_US / self->mean_us) : 0;
+}
+
+static int
+compare_positions (gconstpointer a, gconstpointer b)
+{
+  guint32 left = *(const guint32 *)a;
+  guint32 right = *(const guint32 *)b;
+
+  return (left > right) - (left < right);
+}
+
+/* Makes the backlog of the batches on @submitter unassigned. Call this before other hosts take
+ * their tasks. */
+void
+inf_task_pool_reclaim (InfTaskPool *self, const InfPeerId *submitter)
+{
+  guint n_unique = 0;
+
+  for (guint i = 0; i < self->batches->len; i++)
+    {
+      InfBatch *batch = self->batches->pdata[i];
+      guint length = MAX (batch->report.next_place, 1) + count_own_tasks (self);
+      gboolean has_backlog = inf_batch_is_working (batch) && length < batch->run->batch.n_allowed;
+
+      if (has_backlog && batch->is_current && inf_run_get_host (batch->run, submitter))
+        cut_list (self, batch, length, self->unassigned);
+    }
+  /* A task of a suspended batch may have been listed already. */
+  g_array_sort (self->unassigned, compare_positions);
+  guint32 *positions = (guint32 *)self->unassigned->data;
+  for (guint i = 0; i < self->unassigned->len; i++)
+    if (n_unique == 0 || positions[i] != positions[n_unique - 1])
+      positions[n_unique++] = positions[i];
+  g_array_set_size (self->unassigned, n_unique);
+}
+
+/* Returns whether a host may still run an unassigned task, because it has not replied since the
+ * task was cut from its list. */
+static gboolean
+has_unconfirmed_cut (const InfTaskPool *self)
+{
+  for (guint i = 0; i < self->batches->len; i++)
+    {
+      const InfBatch *batch = self->batches->pdata[i];
+
+      if (inf_batch_knows_its_length (batch) || get_claim (self, batch) == CLAIM_SILENT)
+        continue;
+      for (guint place = batch->run->batch.n_allowed; place < batch->positions->len; place++)
+        {
+          guint32 position = inf_batch_get_position (batch, place);
+
+          if (g_array_binary_search (self->unassigned, &position, compare_positions, NULL))
+            return TRUE;
+        }
+    }
+  return FALSE;
+}
+
+/**
+ * inf_task_pool_take_few:
+ *
+ * Like inf_task_pool_take(), but for a batch on the submitter that must have no backlog.
+ *
+ * Tasks from the end of another list are returned only by a later pool, once their host has
+ * replied. The submitter may have just lost its network. The host would then run them too, and
+ * that duplicate would discard all that its batch has done by the time the submitter returns.
+ */
+GArray *
+inf_task_pool_take_few (InfTaskPool *self, const InfArrayInputs *inputs, const InfPeerId *host,
+                        guint64 space_bytes, guint n_batches)
+{
+  GArray *list = g_array_new (FALSE, FALSE, sizeof (guint32));
+  g_autoptr (GArray) stolen = g_array_new (FALSE, FALSE, sizeof (guint32));
+  guint max_tasks = MAX (count_own_tasks (self), 1);
+
+  if (has_unconfirmed_cut (self))
+    return list;
+  if (self->unassigned->len > 0)
+    deal (self, self->unassigned, inputs, host, space_bytes, n_batches, max_tasks, list);
+  else if (!steal (self, max_tasks, stolen) && !is_overdue_on (self, host))
+    deal (self, self->overdue, inputs, host, space_bytes, n_batches, max_tasks, list);
   return list;
 }

@@ -336,6 +336,19 @@ exclude_unreachable (InfSchedule *self, const InfPlan *plan, InfPlanCandidate *v
   return worst != NULL;
 }
 
+/* Chooses among @views, and marks those that it had to leave out as unreachable. */
+static InfPlan *
+plan_reachable (InfSchedule *self, const InfPlanRequest *request, InfPlanCandidate *views)
+{
+  while (TRUE)
+    {
+      g_autoptr (InfPlan) plan = inf_plan_new (request, views, self->n_hosts);
+
+      if (!exclude_unreachable (self, plan, views))
+        return g_steal_pointer (&plan);
+    }
+}
+
 static InfPlan *
 plan_with (InfSchedule *self, const InfScheduleJob *job, Slots which, gint64 time_us)
 {
@@ -349,13 +362,17 @@ plan_with (InfSchedule *self, const InfScheduleJob *job, Slots which, gint64 tim
   request.reserved_ucredits += self->escrow_ucredits;
   for (guint i = 0; i < self->n_hosts; i++)
     views[i] = view_host (&self->hosts[i], job, which, time_us);
-  while (TRUE)
+  if (job->prefers_others && which == SLOTS_UNRESERVED && !request.needs_submitter)
     {
-      g_autoptr (InfPlan) plan = inf_plan_new (&request, views, self->n_hosts);
+      InfPlanRequest elsewhere = request;
+      g_autofree InfPlanCandidate *others = g_memdup2 (views, self->n_hosts * sizeof *views);
 
-      if (!exclude_unreachable (self, plan, views))
+      elsewhere.avoids_submitter = TRUE;
+      g_autoptr (InfPlan) plan = plan_reachable (self, &elsewhere, others);
+      if (inf_plan_is_possible (plan))
         return g_steal_pointer (&plan);
     }
+  return plan_reachable (self, &request, views);
 }
 
 static int

@@ -12,6 +12,7 @@ typedef struct _InfSchedule InfSchedule;
  * @waits_for_hosts: whether the job stays queued even if it could not run on an idle grid
  * @can_defer: whether the decision may be put off until hosts have made their offers
  * @is_array: whether the job takes each slot again as soon as it has freed it
+ * @prefers_others: whether the job gets the submitter's slots only if no others are free
  * @refusers: (nullable) (element-type InfPeerId InfError): the hosts that recently refused the job
  *   and are avoided for now, with %INF_ERROR_BUSY or %INF_ERROR_REFUSED
  * @sample: (nullable): from inf_file_sample_encode()
@@ -23,6 +24,7 @@ typedef struct
   gboolean waits_for_hosts;
   gboolean can_defer;
   gboolean is_array;
+  gboolean prefers_others;
   GHashTable *refusers;
   GBytes *sample;
   gpointer user_data;
