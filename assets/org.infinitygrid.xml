@@ -128,6 +128,9 @@
     <property name="State" type="s" access="read"/>
     <!-- Details of State: the view "connection detail". -->
     <property name="StateDetail" type="a{sv}" access="read"/>
+    <!-- Whether this node can switch off: the view "standby". It is empty while the node is
+         disconnected. Changes are rate-limited; Jobs1.GetStandby returns the current value. -->
+    <property name="Standby" type="a{sv}" access="read"/>
 
     <!-- Creates a single-node grid without a recovery key, unless this node is in a grid.
          Submitting a job does the same. -->
@@ -352,6 +355,9 @@
     <method name="GetSensors">
       <arg name="sensors" type="a{sv}" direction="out"/>
     </method>
+    <!-- The submitters whose jobs this node holds as their standby, each as the view
+         "held jobs". -->
+    <property name="HeldJobs" type="aa{sv}" access="read"/>
     <!-- The cards that have been found, each as the view "GPU". It is empty until the owner shares
          a card, or TestGpus is called. -->
     <property name="Gpus" type="aa{sv}" access="read"/>
@@ -437,6 +443,10 @@
     <method name="Plan">
       <arg name="spec" type="a{sv}" direction="in"/>
       <arg name="plan" type="a{sv}" direction="out"/>
+    </method>
+    <!-- Returns Node1.Standby as it is now, which includes a job that was just submitted. -->
+    <method name="GetStandby">
+      <arg name="standby" type="a{sv}" direction="out"/>
     </method>
     <!-- Returns what a job would send to its hosts, without sending or reserving anything. It
          hashes the software, so call it without a timeout. COPY is as for Submit.

@@ -23,6 +23,7 @@ static const InfField fields[] = {
   { "memory-total", INF_UINT64 (InfHostModel, memory_total_bytes) },
   { "disk-total", INF_UINT64 (InfHostModel, disk_total_bytes) },
   { "n-leases", INF_UINT32 (InfHostModel, n_leases) },
+  { "guests", INF_LIST (InfHostModel, guests, inf_guest_view_type) },
   { "past-loaded", INF_BOOLEAN (InfHostModel, is_past_loaded) },
   { "past-error", INF_STRING (InfHostModel, past_error) },
 };
@@ -94,6 +95,7 @@ derive (gpointer item)
     }
   self->past_error = self->past_failure ? g_strdup (self->past_failure->message) : NULL;
   self->is_connected = FALSE;
+  self->guests = host ? inf_client_read_guests (host) : inf_record_list_new ();
   if (!host)
     return;
   read_policy (self, host);

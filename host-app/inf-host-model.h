@@ -41,6 +41,7 @@ struct _InfHostModel
   guint64 memory_total_bytes;
   guint64 disk_total_bytes;
   guint n_leases;
+  GPtrArray *guests; /* of InfGuestView: the submitters whose standby this node is */
   gboolean is_past_loaded;
   char *past_error; /* why the ended leases could not be loaded, or NULL */
 

@@ -14,6 +14,7 @@
 #include "libinfinity/views/host/inf-hours-text.h"
 #include "libinfinity/views/host/inf-settings.h"
 #include "libinfinity/views/inf-lease-view.h"
+#include "libinfinity/views/inf-standby-text.h"
 
 #include <string.h>
 #include <unistd.h>
@@ -215,6 +216,22 @@ print_remote_settings (GPtrArray *replies)
     inf_list_print_record (&g_array_index (columns, InfColumn, 0), first);
 }
 
+static char *
+format_guest_state (gconstpointer record)
+{
+  return g_strdup (inf_standby_text_get_guest_state (record));
+}
+
+static const InfColumn guest_columns[] = {
+  { "submitter", "STANDBY FOR", INF_CELL_TEXT },
+  { "jobs", "JOBS", INF_CELL_NUMBER },
+  { "size-bytes", "DISK", INF_CELL_SIZE },
+  { "prepaid-ucredits", "PREPAID", INF_CELL_CREDITS },
+  { "spent-ucredits", "SPENT", INF_CELL_CREDITS },
+  { "acting", "STATE", INF_CELL_TEXT, .format_record = format_guest_state },
+  { .row_type = &inf_guest_view_type },
+};
+
 static int
 run_show (char **arguments, GError **error)
 {
@@ -235,6 +252,8 @@ run_show (char **arguments, GError **error)
       g_variant_dict_insert (&dict, "blocked-reason", "s", blocked_reason);
       if (inf_dbus_host1_get_gpus (host))
         g_variant_dict_insert_value (&dict, "cards", inf_dbus_host1_get_gpus (host));
+      if (inf_dbus_host1_get_held_jobs (host))
+        g_variant_dict_insert_value (&dict, "held-jobs", inf_dbus_host1_get_held_jobs (host));
     }
   else
     {
@@ -247,7 +266,11 @@ run_show (char **arguments, GError **error)
       add_line (columns, &dict, "Cards", cards);
     }
   g_autoptr (GVariant) row = g_variant_ref_sink (g_variant_dict_end (&dict));
-  return inf_list_print_record (&g_array_index (columns, InfColumn, 0), row);
+  g_autoptr (GPtrArray) guests = inf_client_read_guests (host);
+  inf_list_print_record (&g_array_index (columns, InfColumn, 0), row);
+  if (!inf_list_options.is_json)
+    inf_list_print_section (guest_columns, guests);
+  return INF_EXIT_SUCCESS;
 }
 
 static char *

@@ -25,6 +25,7 @@
 #include "libinfinity/client/inf-client.h"
 #include "libinfinity/client/inf-reply.h"
 #include "libinfinity/spec/inf-job-name.h"
+#include "libinfinity/views/inf-standby-text.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -211,13 +212,24 @@ run_rows (char **arguments, GError **error)
   list = jobs ? list_rows (jobs, &listing, error) : NULL;
   if (!list)
     return INF_EXIT_FAILURE;
+
+  gboolean is_for_script = inf_list_options.is_quiet || inf_list_options.is_json;
+  g_autoptr (InfStandbyView) standby = is_for_script ? NULL : inf_client_fetch_standby (jobs);
+  g_autofree char *absence = standby ? inf_standby_text_format_absence (standby) : NULL;
+  g_autofree char *advice = standby ? inf_standby_text_format (standby) : NULL;
+  if (absence)
+    inf_terminal_message ("%s", absence);
   status = inf_list_print (inf_job_columns, "id", list,
                            opt_all     ? "This node has no jobs."
                            : opt_state ? "No jobs are in that state."
                                        : "No active jobs. Use --all to include finished jobs.",
                            error);
-  if (status != INF_EXIT_SUCCESS || opt_all || opt_state || inf_list_options.is_quiet
-      || inf_list_options.is_json)
+  if (status == INF_EXIT_SUCCESS && advice)
+    {
+      inf_terminal_flush ();
+      inf_terminal_message ("%s", advice);
+    }
+  if (status != INF_EXIT_SUCCESS || opt_all || opt_state || is_for_script)
     return status;
   return warn_of_undelivered (jobs, error) ? INF_EXIT_SUCCESS : INF_EXIT_FAILURE;
 }

@@ -637,7 +637,11 @@ run_submit (char **arguments, GError **error)
   if (job && !builtin && job->has_software)
     inf_job_report_software_warnings (&job->software);
   if (job && !inf_list_options.is_quiet)
-    inf_job_report_submitted (plan, job, spec->after[0] != NULL);
+    {
+      g_autoptr (InfStandbyView) standby = inf_client_fetch_standby (jobs);
+
+      inf_job_report_submitted (plan, job, standby, spec->after[0] != NULL);
+    }
   if (!inf_list_options.is_json || is_parsable)
     {
       /* Callers of sbatch use the number to find files such as slurm-%j.out. */

@@ -17,6 +17,7 @@
 #include "libinfinity/views/host/inf-settings.h"
 #include "libinfinity/views/inf-dht-view.h"
 #include "libinfinity/views/inf-file-view.h"
+#include "libinfinity/views/inf-standby-text.h"
 
 #define WAIT_MESSAGE_DELAY_MS 1000
 #define MAX_REMOTE_WARNINGS 10
@@ -92,6 +93,21 @@ format_connection (gconstpointer record)
 }
 
 static char *
+format_jobs (gconstpointer record)
+{
+  const InfNodeView *node = record;
+  const InfStandbyView *standby = &node->standby;
+
+  if (!node->has_account)
+    return g_strdup ("-");
+  g_autofree char *advice = node->has_standby ? inf_standby_text_format (standby) : NULL;
+  if (!advice)
+    return g_strdup_printf ("%u active", node->n_jobs_active);
+  return g_strdup_printf ("%u running, %u waiting. %s", standby->n_running, standby->n_waiting,
+                          advice);
+}
+
+static char *
 format_dht (gconstpointer record)
 {
   guint n_keys = ((const InfNodeView *)record)->n_under_replicated_keys;
@@ -129,7 +145,7 @@ static const InfColumn columns[] = {
   { "peers-alive", "Peers online", INF_CELL_NUMBER },
   { "hosting", "Accepts jobs", INF_CELL_YES_NO, .format_record = format_hosting },
   { "leases", "Active leases", INF_CELL_NUMBER },
-  { "jobs-active", "Active jobs", INF_CELL_NUMBER },
+  { "jobs-active", "Jobs", INF_CELL_TEXT, .format_record = format_jobs },
   { "chat-ranks", "Chat ranks", INF_CELL_TEXT, .format_record = format_chat_ranks },
   { "dht-under-replicated-keys", "DHT", INF_CELL_NUMBER, .format_record = format_dht },
   { "balance", "Credits", INF_CELL_CREDITS },
@@ -176,6 +192,8 @@ collect_status (InfClient *client, GError **error)
   g_autoptr (GPtrArray) capabilities = inf_client_read_capabilities (node);
   g_autoptr (InfConnectionView) detail = inf_client_read_connection (node);
   g_autoptr (InfSharingView) sharing = inf_sharing_view_new (inf_dbus_host1_get_state (host));
+  g_autoptr (InfStandbyView) standby = inf_client_fetch_standby (jobs);
+  g_autoptr (GPtrArray) guests = inf_client_read_guests (host);
   InfSettings policy;
 
   inf_reply_decode_policy (&policy, inf_dbus_host1_get_policy (host));
@@ -202,6 +220,9 @@ collect_status (InfClient *client, GError **error)
     .n_under_replicated_keys = count_under_replicated_keys (client),
     .balance = inf_dbus_credits1_get_balance (credits),
     .rate = inf_dbus_credits1_get_rate (credits),
+    .standby = standby ? *standby : (InfStandbyView){},
+    .guests = guests,
+    .has_standby = standby != NULL,
     .has_account = !inf_node_state_is_locked (inf_dbus_node1_get_state (node)),
     .has_balance = !inf_node_state_is_locked (inf_dbus_node1_get_state (node)),
   };

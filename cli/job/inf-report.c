@@ -12,6 +12,7 @@
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-job-name.h"
 #include "libinfinity/spec/inf-project-folder.h"
+#include "libinfinity/views/inf-standby-text.h"
 
 #include <string.h>
 
@@ -666,9 +667,6 @@ print_plan_warnings (const InfPlanView *plan, gboolean shows_all)
   if (plan->has_separate_folders)
     inf_terminal_message ("The hosts have separate folders: ranks cannot read files written on "
                           "other hosts or share a file with MPI-IO.");
-  if (plan->is_on_submitter)
-    inf_terminal_message ("This node %s one of the hosts. Keep it on until the job ends.",
-                          plan->is_possible ? "is" : "may be");
   if (plan->overpriced && plan->overpriced[0])
     {
       g_autofree char *names
@@ -715,6 +713,9 @@ inf_job_report_dry_run (const InfPlanView *plan, const InfSoftwareView *software
                         plan->lists_tasks_later ? "per task" : "in total");
   if (software)
     inf_terminal_message ("Software: %s.", safe);
+  if (plan->is_on_submitter)
+    inf_terminal_message ("This node %s one of the hosts. Keep it on until the job ends.",
+                          plan->is_possible ? "is" : "may be");
   print_plan_warnings (plan, TRUE);
 }
 
@@ -748,25 +749,6 @@ inf_job_report_running (const InfPlanView *plan, const InfJobView *job)
   print_plan_warnings (&actual, FALSE);
 }
 
-static void
-print_unattended (const InfPlanView *plan, const InfJobView *job)
-{
-  g_autofree char *time = inf_quantity_format_limit ((guint64)plan->unattended_us);
-
-  if (plan->unattended_us == 0)
-    inf_terminal_message (
-        "The array does not continue while this node is off, unless it gets other hosts.");
-  else if (job->divided_bytes <= plan->unattended_bytes)
-    inf_terminal_message ("Once tasks run, they continue for up to %s while this node is off.",
-                          time);
-  else
-    inf_terminal_message ("Once tasks run, about %.0f of them fit on the hosts' disks, and "
-                          "continue for up to %s while this node is off.",
-                          MAX (1, (double)plan->n_tasks * (double)plan->unattended_bytes
-                                      / (double)job->divided_bytes),
-                          time);
-}
-
 /* Returns whether the hosts of @plan have accepted @job. Another job may have taken them first. */
 static gboolean
 has_planned_hosts (const InfJobView *job, const InfPlanView *plan)
@@ -783,9 +765,11 @@ has_planned_hosts (const InfJobView *job, const InfPlanView *plan)
   return TRUE;
 }
 
-/* Prints the name and the plan of a job that was just submitted, and how to follow it. */
+/* Prints the name and the plan of a job that was just submitted, whether the user can switch off,
+ * and how to follow the job. @standby may be %NULL. */
 void
-inf_job_report_submitted (const InfPlanView *plan, const InfJobView *job, gboolean has_dependencies)
+inf_job_report_submitted (const InfPlanView *plan, const InfJobView *job,
+                          const InfStandbyView *standby, gboolean has_dependencies)
 {
   g_autofree char *name = inf_text_make_safe (job->name);
   g_autofree char *reason = inf_text_make_safe (job->reason);
@@ -814,10 +798,11 @@ inf_job_report_submitted (const InfPlanView *plan, const InfJobView *job, gboole
   else
     inf_terminal_message ("Submitted %s, %s.%s", name, estimate, inputs);
   print_plan_warnings (plan, FALSE);
-  if (plan->is_possible && plan->n_tasks > 0 && !has_dependencies)
-    print_unattended (plan, job);
   if (inf_cause_is (job->cause, INF_CAUSE_DEPENDENCY_FAILED))
     inf_terminal_message ("Warning: %s.", reason);
+  g_autofree char *advice = standby ? inf_standby_text_format (standby) : NULL;
+  if (advice)
+    inf_terminal_message ("%s", advice);
   inf_terminal_message ("Follow it with 'infinity job log -f'.");
 }
 

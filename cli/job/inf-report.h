@@ -4,6 +4,7 @@
 #include "libinfinity/views/inf-job-view.h"
 #include "libinfinity/views/inf-plan-view.h"
 #include "libinfinity/views/inf-result-view.h"
+#include "libinfinity/views/inf-standby-view.h"
 
 extern const InfColumn inf_job_columns[];
 extern const char *const inf_job_main_keys[];
@@ -16,7 +17,7 @@ void inf_job_report_software_warnings (const InfSoftwareView *software);
 void inf_job_report_dry_run (const InfPlanView *plan, const InfSoftwareView *software);
 void inf_job_report_running (const InfPlanView *plan, const InfJobView *job);
 void inf_job_report_submitted (const InfPlanView *plan, const InfJobView *job,
-                               gboolean has_dependencies);
+                               const InfStandbyView *standby, gboolean has_dependencies);
 void inf_job_report_retry (const InfJobView *job);
 void inf_job_report_extension (const InfJobView *job, guint64 extra_us);
 void inf_job_report_details (const InfJobView *job, const InfResultView *result);

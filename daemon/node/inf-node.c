@@ -45,8 +45,8 @@ static void
 inf_node_class_init (InfNodeClass *klass)
 {
   static const char *const plain_signals[]
-      = { "state-changed",   "grid-changed",     "leases-used",
-          "credits-changed", "capacity-changed", "membership-changed" };
+      = { "state-changed",    "grid-changed",       "leases-used",    "credits-changed",
+          "capacity-changed", "membership-changed", "standby-changed" };
   GType type = G_TYPE_FROM_CLASS (klass);
 
   G_OBJECT_CLASS (klass)->finalize = inf_node_finalize;
@@ -134,6 +134,7 @@ on_session_opened (InfConnector *connector, InfSession *session, InfNode *self)
   g_signal_connect_object (session->network, "peer-changed", G_CALLBACK (forward_peer), self, 0);
   g_signal_connect_object (session->network, "peer-gone", G_CALLBACK (forward_peer), self, 0);
   g_signal_connect_object (session->gossip, "membership-changed", G_CALLBACK (forward), self, 0);
+  g_signal_connect_object (session, "standby-changed", G_CALLBACK (forward), self, 0);
 }
 
 /**

@@ -21,6 +21,7 @@ G_DECLARE_FINAL_TYPE (InfNode, inf_node, INF, NODE, GObject)
  * `leases-used`: the resource usage of leases was sampled for a subscriber
  * `credits-changed`: the ledger has new entries, or a lease started or stopped running
  * `capacity-changed`: the leases, the policy or the machine's capabilities changed
+ * `standby-changed`: the state of this node's standby changed, or the jobs that it holds for others
  */
 
 InfNode *inf_node_new (const char *state_dir, GError **error);

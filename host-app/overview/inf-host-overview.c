@@ -4,6 +4,7 @@
 #include "host-app/inf-usage.h"
 #include "host-app/jobs/inf-lease-row.h"
 #include "host-app/jobs/inf-lease-window.h"
+#include "libinfinity/views/inf-standby-text.h"
 #include "widgets/app/inf-login-start.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-closures.h"
@@ -14,7 +15,8 @@
 #include <glib/gi18n.h>
 #include <math.h>
 
-/* The host's state and price, what the owner and the grid use, the active jobs, and its peers. */
+/* The host's state and price, what the owner and the grid use, the active and held jobs, and its
+ * peers. */
 struct _InfHostOverview
 {
   AdwBin parent_instance;
@@ -28,6 +30,7 @@ struct _InfHostOverview
   GtkWidget *memory_jobs;
   GtkWidget *earned;
   GtkListBox *leases;
+  GtkListBox *guests;
   AdwActionRow *grid;
 };
 
@@ -135,6 +138,44 @@ count_peers (InfHostOverview *self)
 }
 
 static void
+show_guest (GtkListBoxRow *row, const InfGuestView *guest)
+{
+  g_autofree char *size = inf_ui_format_size (guest->size_bytes);
+  g_autofree char *spent = inf_ui_format_balance ((gint64)guest->spent_ucredits);
+  g_autofree char *prepaid = inf_ui_format_balance ((gint64)guest->prepaid_ucredits);
+  g_autofree char *title = g_strdup_printf (
+      /* Translators: %s is a node's name */
+      ngettext ("Holding %u job for %s", "Holding %u jobs for %s", guest->n_jobs), guest->n_jobs,
+      guest->submitter);
+  g_autofree char *subtitle
+      /* Translators: a size, two amounts, and a state such as “standing by” */
+      = g_strdup_printf (_ ("%s · %s of %s prepaid credits spent · %s"), size, spent, prepaid,
+                         inf_standby_text_get_guest_state (guest));
+
+  g_object_set (row, "title", title, "subtitle", subtitle, NULL);
+}
+
+/* Rows are reused, so that they keep the focus. */
+static void
+show_guests (InfHostOverview *self)
+{
+  const GPtrArray *guests = self->model->guests;
+  const int n_guests = guests ? (int)guests->len : 0;
+
+  while (gtk_list_box_get_row_at_index (self->guests, n_guests))
+    gtk_list_box_remove (self->guests,
+                         GTK_WIDGET (gtk_list_box_get_row_at_index (self->guests, n_guests)));
+  for (int i = 0; i < n_guests; i++)
+    {
+      if (!gtk_list_box_get_row_at_index (self->guests, i))
+        gtk_list_box_append (self->guests,
+                             g_object_new (ADW_TYPE_ACTION_ROW, "use-markup", FALSE, NULL));
+      show_guest (gtk_list_box_get_row_at_index (self->guests, i), guests->pdata[i]);
+    }
+  gtk_widget_set_visible (GTK_WIDGET (self->guests), n_guests > 0);
+}
+
+static void
 start_usage (InfHostOverview *self)
 {
   inf_usage_start (self->usage, inf_host_model_get_service (self->model));
@@ -160,6 +201,7 @@ inf_host_overview_class_init (InfHostOverviewClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfHostOverview, memory_jobs);
   gtk_widget_class_bind_template_child (widget_class, InfHostOverview, earned);
   gtk_widget_class_bind_template_child (widget_class, InfHostOverview, leases);
+  gtk_widget_class_bind_template_child (widget_class, InfHostOverview, guests);
   gtk_widget_class_bind_template_child (widget_class, InfHostOverview, grid);
   inf_closures_bind (widget_class);
   gtk_widget_class_bind_template_callback (widget_class, get_orientation);
@@ -205,5 +247,8 @@ inf_host_overview_set_model (InfHostOverview *self, InfHostModel *model, InfPeer
                            G_CONNECT_SWAPPED);
   g_signal_connect_object (model, "notify::n-peers", G_CALLBACK (count_peers), self,
                            G_CONNECT_SWAPPED);
+  g_signal_connect_object (model, "notify::guests", G_CALLBACK (show_guests), self,
+                           G_CONNECT_SWAPPED);
+  show_guests (self);
   g_signal_connect_object (peers, "changed", G_CALLBACK (count_peers), self, G_CONNECT_SWAPPED);
 }

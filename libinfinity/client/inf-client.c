@@ -346,6 +346,43 @@ inf_client_read_connection (InfDBusNode1 *node)
   return view;
 }
 
+/* Returns: (transfer full) (nullable): %NULL if the node is disconnected, or @value is invalid */
+static InfStandbyView *
+decode_standby (GVariant *value)
+{
+  if (!value || g_variant_n_children (value) == 0)
+    return NULL;
+  return inf_reply_decode (&inf_standby_view_type, value);
+}
+
+/* Returns: (transfer full) (nullable): the cached Node1.Standby; %NULL while disconnected */
+InfStandbyView *
+inf_client_read_standby (InfDBusNode1 *node)
+{
+  return decode_standby (inf_dbus_node1_get_standby (node));
+}
+
+/* Returns: (transfer full) (nullable): the current state of the standby. It is %NULL while the node
+ *   is disconnected, and if the call fails, because it only adds to a command's output. */
+InfStandbyView *
+inf_client_fetch_standby (InfDBusJobs1 *jobs)
+{
+  g_autoptr (GVariant) value = NULL;
+
+  inf_dbus_jobs1_call_get_standby_sync (jobs, &value, NULL, NULL);
+  return decode_standby (value);
+}
+
+/* Returns: (transfer full) (element-type InfGuestView): the cached Host1.HeldJobs */
+GPtrArray *
+inf_client_read_guests (InfDBusHost1 *host)
+{
+  GVariant *value = inf_dbus_host1_get_held_jobs (host);
+  GPtrArray *guests = value ? inf_reply_decode_list (&inf_guest_view_type, value) : NULL;
+
+  return guests ? guests : inf_record_list_new ();
+}
+
 /* Returns: (transfer full) (nullable) (element-type InfCapabilityView): the cached property */
 GPtrArray *
 inf_client_read_capabilities (InfDBusNode1 *node)

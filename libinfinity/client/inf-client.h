@@ -36,6 +36,9 @@ gboolean inf_client_wait_closed (InfClient *client, guint timeout_ms);
 
 InfCreditsView inf_client_read_credits (InfDBusCredits1 *credits);
 InfConnectionView *inf_client_read_connection (InfDBusNode1 *node);
+InfStandbyView *inf_client_read_standby (InfDBusNode1 *node);
+InfStandbyView *inf_client_fetch_standby (InfDBusJobs1 *jobs);
+GPtrArray *inf_client_read_guests (InfDBusHost1 *host);
 GPtrArray *inf_client_read_capabilities (InfDBusNode1 *node);
 InfJobView *inf_client_fetch_job (InfDBusJobs1 *jobs, const char *name, GError **error);
 

@@ -78,6 +78,11 @@ static const InfField node_fields[] = {
     .unit = INF_UNIT_MICROCREDITS },
   { "rate", INF_INT64 (InfNodeView, rate), INF_PRESENCE (InfNodeView, has_balance),
     .unit = INF_UNIT_MICROCREDITS, .help = "The change of the balance per second" },
+  { "standby", INF_RECORD (InfNodeView, standby, inf_standby_view_type),
+    INF_PRESENCE (InfNodeView, has_standby),
+    .help = "Whether this node can switch off. It is absent while the node is disconnected" },
+  { "held-jobs", INF_LIST (InfNodeView, guests, inf_guest_view_type),
+    INF_PRESENCE (InfNodeView, has_standby), .help = "As in Host1.HeldJobs; absent likewise" },
 };
 const InfRecordType inf_node_view_type
     = { "node", INF_FIELDS (InfNodeView, node_fields), INF_RECORD_DICTIONARY };

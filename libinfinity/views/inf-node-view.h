@@ -1,6 +1,7 @@
 #pragma once
 
 #include "libinfinity/views/host/inf-host-views.h"
+#include "libinfinity/views/inf-standby-view.h"
 
 /* The property Node1.StateDetail. */
 typedef struct
@@ -52,6 +53,9 @@ typedef struct
   guint n_under_replicated_keys;
   gint64 balance;
   gint64 rate;
+  InfStandbyView standby;
+  GPtrArray *guests;    /* of InfGuestView */
+  gboolean has_standby; /* FALSE while disconnected, and in a reply to another node */
   gboolean has_account; /* FALSE if a locked identity hides the grid, the jobs and the credits */
   gboolean has_balance; /* also FALSE in a reply to another node */
 } InfNodeView;

@@ -12,6 +12,17 @@
 
 /* Implements Jobs1. */
 
+/* The call is not recorded, because several commands make it in passing. */
+static gboolean
+on_get_standby (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, InfFakeNode *fake)
+{
+  GVariant *standby = inf_dbus_node1_get_standby (fake->node);
+
+  inf_dbus_jobs1_complete_get_standby (jobs, invocation,
+                                       standby ? standby : g_variant_new ("a{sv}", NULL));
+  return TRUE;
+}
+
 static gboolean
 on_plan (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, GVariant *spec, InfFakeNode *fake)
 {
@@ -251,6 +262,7 @@ inf_fake_node_connect_jobs (InfFakeNode *fake)
 {
   const InfFakeMethod methods[] = {
     { fake->jobs, "handle-plan", G_CALLBACK (on_plan) },
+    { fake->jobs, "handle-get-standby", G_CALLBACK (on_get_standby) },
     { fake->jobs, "handle-preview", G_CALLBACK (on_preview) },
     { fake->jobs, "handle-approve", G_CALLBACK (on_approve) },
     { fake->jobs, "handle-submit", G_CALLBACK (on_submit) },

@@ -71,6 +71,67 @@ test_status_json (Fixture *fixture, gconstpointer data)
 }
 
 static void
+queue_job (InfFakeNode *fake)
+{
+  inf_fake_node_set_state (fake, "queued", "");
+}
+
+static void
+test_commands_report_the_standby (Fixture *fixture, gconstpointer data)
+{
+  inf_dbus_node1_set_standby (
+      fixture->fake->node,
+      g_variant_new_parsed ("{'state': <'ready'>, 'name': <'elm'>, 'running': <@u 6>,"
+                            " 'waiting': <@u 5>, 'away-done': <@u 10>,"
+                            " 'away-failed-count': <@u 1>, 'away-failed': <['night-7']>}"));
+  g_autoptr (InfCliRun) status = inf_cli_run (fixture->dir, "status", NULL);
+  inf_cli_assert_contains (
+      status->out->str,
+      "\nJobs:                6 running, 5 waiting. You can switch off: elm takes over.\n");
+
+  g_autoptr (InfCliRun) json = inf_cli_run (fixture->dir, "status", "--json", NULL);
+  g_autoptr (JsonNode) node = json_from_string (json->out->str, NULL);
+  JsonObject *standby = json_object_get_object_member (json_node_get_object (node), "standby");
+  g_assert_cmpstr (json_object_get_string_member (standby, "state"), ==, "ready");
+
+  g_autoptr (InfCliRun) jobs = inf_cli_run (fixture->dir, "jobs", NULL);
+  g_assert_true (g_str_has_prefix (
+      jobs->err->str, "While you were away, 10 jobs finished and 1 failed (night-7).\n"));
+  inf_cli_assert_contains (jobs->err->str, "\nYou can switch off: elm takes over.\n");
+  g_assert_null (strstr (jobs->out->str, "switch off"));
+  g_autoptr (InfCliRun) quiet = inf_cli_run (fixture->dir, "jobs", "--quiet", NULL);
+  g_assert_cmpstr (quiet->err->str, ==, "");
+
+  inf_dbus_node1_set_standby (
+      fixture->fake->node,
+      g_variant_new_parsed ("{'state': <'copying'>, 'name': <'elm'>, 'waiting': <@u 11>}"));
+  fixture->fake->on_submitted = queue_job;
+  g_autoptr (InfCliRun) submit = inf_cli_run (fixture->dir, "submit", "true", NULL);
+  inf_cli_assert_contains (submit->err->str, "\nelm is getting a copy of your 11 jobs.\n");
+  g_assert_cmpstr (submit->out->str, ==, "jobid234567\n");
+}
+
+static void
+test_host_show_lists_held_jobs (Fixture *fixture, gconstpointer data)
+{
+  inf_dbus_host1_set_held_jobs (
+      fixture->fake->host,
+      g_variant_new_parsed ("[{'submitter': <'ash'>, 'jobs': <@u 11>, 'size-bytes': <@t 12582912>,"
+                            " 'prepaid-ucredits': <@t 500000000>,"
+                            " 'spent-ucredits': <@t 1500000>, 'acting': <true>}]"));
+  g_autoptr (InfCliRun) text = inf_cli_run (fixture->dir, "host", "show", NULL);
+  inf_cli_assert_contains (text->out->str,
+                           "\n\nSTANDBY FOR  JOBS    DISK  PREPAID  SPENT  STATE\n"
+                           "ash            11  12 MiB      500    1.5  running its queue\n");
+
+  g_autoptr (InfCliRun) json = inf_cli_run (fixture->dir, "host", "show", "--json", NULL);
+  g_autoptr (JsonNode) node = json_from_string (json->out->str, NULL);
+  JsonArray *held = json_object_get_array_member (json_node_get_object (node), "held-jobs");
+  JsonObject *guest = json_array_get_object_element (held, 0);
+  g_assert_cmpint (json_object_get_int_member (guest, "spent-ucredits"), ==, 1500000);
+}
+
+static void
 test_status_shows_blocked_reason (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfCliRun) run = NULL;
@@ -381,7 +442,9 @@ test_host_show (Fixture *fixture, gconstpointer data)
                    "Internet access:      none\n"
                    "Supernode:            auto\n"
                    "Relay:                yes\n"
-                   "Public address:       automatic\n");
+                   "Public address:       automatic\n"
+                   "Hold others' jobs:    yes\n"
+                   "Standby:              auto\n");
   g_assert_cmpint (json_object_get_int_member (json_node_get_object (node), "price"), ==, 2000);
 }
 
@@ -568,6 +631,8 @@ main (int argc, char **argv)
   ADD ("prompt-ends-a-shell-loop", test_prompt_ends_a_shell_loop);
   ADD ("join-hides-the-invite", test_join_hides_the_invite);
   ADD ("host-show", test_host_show);
+  ADD ("host-show-lists-held-jobs", test_host_show_lists_held_jobs);
+  ADD ("commands-report-the-standby", test_commands_report_the_standby);
   ADD ("host-set-errors", test_host_set_errors);
   ADD ("job-cancel", test_job_cancel);
   ADD ("job-cancel-continues-after-error", test_job_cancel_continues_after_error);

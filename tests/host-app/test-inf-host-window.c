@@ -486,6 +486,37 @@ test_traffic_is_limited (InfHostFixture *fixture, gconstpointer data)
 }
 
 static void
+test_held_jobs_are_listed (InfHostFixture *fixture, gconstpointer data)
+{
+  inf_host_scenario_ready (fixture->node);
+  inf_host_fixture_open (fixture);
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Ready for Jobs"));
+  g_assert_false (inf_gui_test_shows (fixture->root, "Holding"));
+  inf_desktop_node_set (fixture->node, "Node1.Standby", "{'state': <'ready'>, 'name': <'elm'>}");
+  inf_desktop_node_set (fixture->node, "Host1.HeldJobs",
+                        "[{'submitter': <'ash'>, 'jobs': <@u 11>, 'size-bytes': <@t 12582912>,"
+                        " 'prepaid-ucredits': <@t 500000000>, 'spent-ucredits': <@t 1500000>,"
+                        " 'acting': <true>}, {'submitter': <'a<b'>, 'jobs': <@u 1>}]");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Holding 1 job for a<b"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "12\u00a0MiB · 1.5 of 500"));
+  gtk_widget_grab_focus (
+      inf_gui_test_find (fixture->root, ADW_TYPE_ACTION_ROW, "Holding 1 job for a<b"));
+  inf_host_fixture_shoot (fixture, "overview-standby");
+  inf_desktop_node_set (fixture->node, "Host1.HeldJobs", "@aa{sv} []");
+  INF_GUI_WAIT (!inf_gui_test_shows (fixture->root, "Holding"));
+}
+
+static void
+test_standing_by_is_turned_off (InfHostFixture *fixture, gconstpointer data)
+{
+  open_advanced (fixture);
+  GtkSwitch *toggle = find_control (fixture, "Act as a Standby", GTK_TYPE_SWITCH);
+  g_assert_true (gtk_switch_get_active (toggle));
+  gtk_switch_set_active (toggle, FALSE);
+  INF_GUI_WAIT (inf_host_fixture_was_called (fixture, "Host1.SetPolicy ({'hold-jobs': <false>},)"));
+}
+
+static void
 set_cards (InfHostFixture *fixture, const char *first, const char *second)
 {
   g_autofree char *cards = g_strdup_printf (
@@ -627,6 +658,8 @@ main (int argc, char **argv)
   ADD ("edit-is-saved-on-quitting", test_edit_is_saved_on_quitting);
   ADD ("defaults-are-real-amounts", test_defaults_are_real_amounts);
   ADD ("traffic-is-limited", test_traffic_is_limited);
+  ADD ("held-jobs-are-listed", test_held_jobs_are_listed);
+  ADD ("standing-by-is-turned-off", test_standing_by_is_turned_off);
   ADD ("gpus-are-shared-and-tested", test_gpus_are_shared_and_tested);
   ADD ("internet-access", test_internet_access);
   ADD ("rejected-rule-is-reverted", test_rejected_rule_is_reverted);

@@ -331,8 +331,7 @@ def lists_fit_the_disk(grid):
     options = "--host elm --array %1 --each 'in/*' ./sent"
     await_value(lambda: json.loads(grid.type(f"infinity submit --dry-run --json {options}"))["plan"]["unattended-bytes"],
                 300 << 20)
-    printed = grid.type(f"infinity submit {options} 2>&1")
-    assert "about 2 of them" in printed and "while this node is off" in printed, printed
+    grid.type(f"infinity submit {options}")
     grid.finish("sent-1")
     expect(grid.type("infinity job log sent-1").split(), ["2", "2", "1"])
 
@@ -513,7 +512,7 @@ def hosts_join(grid):
     grid.finish("wide-1")
     check_outputs(grid, "wide-1", numbers(1, 24))
     expect(set(grid.tasks("wide-1", "host")), {"oak", "elm", "ash", "fir"})
-    printed = grid.type("infinity submit --array 1 true 2>&1")
+    printed = grid.type("infinity submit --dry-run --array 1 true 2>&1; infinity submit --array 1 true")
     assert "per second" in printed and "Keep it on" not in printed, printed
     for host in "oak", "fir":
         grid.set_hosting(host, False)

@@ -78,10 +78,14 @@ test_long_job_avoids_end_of_hours (void)
 static void
 test_own_node_if_named_or_needed (void)
 {
-  grid_assert_prints (grid, "infinity submit --name named --host oak true 2>&1",
+  grid_assert_prints (grid,
+                      "infinity submit --dry-run --host oak true 2>&1; "
+                      "infinity submit --name named --host oak true",
                       "*This node is one of the hosts*");
   g_assert_cmpint (grid_wait (grid, "oak", "named-1"), ==, 0);
-  grid_assert_prints (grid, "infinity submit --name large -N 3 taskadd -g 5 2>&1",
+  grid_assert_prints (grid,
+                      "infinity submit --dry-run -N 3 taskadd -g 5 2>&1; "
+                      "infinity submit --name large -N 3 taskadd -g 5",
                       "*This node is one of the hosts*");
   g_assert_cmpint (grid_wait (grid, "oak", "large-1"), ==, 0);
   grid_await_clean (grid);

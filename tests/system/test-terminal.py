@@ -32,7 +32,9 @@ def first_use(grid):
 def newest_job(grid):
     grid.script("count", "seq 5; echo '@infinity progress 1'; echo 1 >out")
     for number in 1, 2:
-        expect(re.sub(r"[\d.]+ MiB", "N MiB", show(grid, "submit --host elm ./count")),
+        # The line about the standby depends on how far the job has come.
+        printed = re.sub(r"(?m)^.*(this node|a copy of|switch off).*\n", "", show(grid, "submit --host elm ./count"))
+        expect(re.sub(r"[\d.]+ MiB", "N MiB", printed),
                f"Submitted count-{number} to elm, at 0.5 credits per second. "
                f"Sends {grid.folder} (1 file, 58 B) and N MiB of software.\n"
                "Follow it with 'infinity job log -f'.\n")
@@ -120,5 +122,19 @@ def lists_fit(grid):
     await_value(lambda: grid.query("jobs"), [])
 
 
+def standby_setting(grid):
+    assert "no node has the name" in grid.type("! infinity host set --standby nobody 2>&1")
+    assert "is this node" in grid.type("! infinity host set --standby oak 2>&1")
+    grid.type("infinity host set --managed yes", "elm")
+    assert "only a node's owner" in grid.type("! infinity host set --on elm --standby oak 2>&1")
+    grid.type("infinity host set --standby elm")
+    expect(grid.query("host show")["standby"], "elm")
+    status = grid.query("status")
+    expect((status["standby"]["state"], status["held-jobs"]), ("idle", []))
+    remote = grid.type("infinity status --on elm --json")
+    assert "held-jobs" not in remote and "away-done" not in remote, remote
+    grid.type("infinity host set --standby none")
+
+
 if __name__ == "__main__":
-    run_cases({"all": [first_use, newest_job, array_rate, lists_fit]}, n_hosts=2)
+    run_cases({"all": [first_use, standby_setting, newest_job, array_rate, lists_fit]}, n_hosts=2)

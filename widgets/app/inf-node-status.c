@@ -1,6 +1,7 @@
 #include "widgets/app/inf-node-status.h"
 
 #include "libinfinity/client/inf-client.h"
+#include "libinfinity/views/inf-standby-text.h"
 
 #include <glib/gi18n.h>
 
@@ -18,6 +19,8 @@ static const InfField derived[] = {
   { "name", INF_STRING (InfNodeStatus, name) },
   { "summary", INF_STRING (InfNodeStatus, summary) },
   { "state-text", INF_STRING (InfNodeStatus, state_text) },
+  { "standby-text", INF_STRING (InfNodeStatus, standby_text) },
+  { "has-standby-text", INF_BOOLEAN (InfNodeStatus, has_standby_text) },
   { "dot-classes", INF_STRV (InfNodeStatus, dot_classes) },
   { "offline", INF_BOOLEAN (InfNodeStatus, is_offline) },
   { "has-warnings", INF_BOOLEAN (InfNodeStatus, has_warnings) },
@@ -55,6 +58,16 @@ derive_warnings (InfNodeStatus *self, InfDBusNode1 *node)
 }
 
 static void
+derive_standby (InfNodeStatus *self, InfDBusNode1 *node)
+{
+  g_autoptr (InfStandbyView) standby = inf_client_read_standby (node);
+  char *text = standby ? inf_standby_text_format (standby) : NULL;
+
+  self->has_standby_text = text != NULL;
+  self->standby_text = text ? text : g_strdup ("");
+}
+
+static void
 derive (gpointer item)
 {
   static const struct
@@ -87,6 +100,7 @@ derive (gpointer item)
     self->summary = g_strdup_printf ("%s · %s", grid, self->state_text);
   self->dot_classes = g_strsplit (states[i].css_classes, " ", -1);
   self->is_offline = g_str_equal (state, "offline");
+  derive_standby (self, node);
   derive_warnings (self, node);
 }
 

@@ -11,7 +11,7 @@ G_DECLARE_FINAL_TYPE (InfNodeStatus, inf_node_status, INF, NODE_STATUS, InfItem)
 /**
  * InfNodeStatus:
  *
- * This node's name, connection state and warnings, as properties for the main window.
+ * This node's name, connection state, standby and warnings, as properties for the main window.
  *
  * The port is tested when the node connects and when it finds its first peer. After a failed test,
  * it is tested again whenever the number of peers changes.
@@ -31,6 +31,8 @@ struct _InfNodeStatus
   char *name;
   char *summary;
   char *state_text;
+  char *standby_text; /* whether the user can switch off; empty without unfinished jobs */
+  gboolean has_standby_text;
   char **dot_classes;
   gboolean is_offline;
   gboolean has_warnings;

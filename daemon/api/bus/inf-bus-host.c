@@ -14,6 +14,12 @@ export_properties (InfNode *node, gpointer user_data)
 }
 
 static void
+export_guests (InfNode *node, gpointer user_data)
+{
+  inf_dbus_host1_set_held_jobs (user_data, inf_view_list_guests (node));
+}
+
+static void
 on_job_changed (InfHostedJobs *jobs, InfHostedJob *job, gpointer user_data)
 {
   InfNode *node = g_object_get_data (user_data, "node");
@@ -65,8 +71,11 @@ inf_bus_host_new (InfNode *node)
   g_signal_connect_object (node, "state-changed", G_CALLBACK (export_properties), skeleton, 0);
   g_signal_connect_object (node, "capacity-changed", G_CALLBACK (export_properties), skeleton, 0);
   g_signal_connect_object (node, "grid-changed", G_CALLBACK (export_properties), skeleton, 0);
+  g_signal_connect_object (node, "grid-changed", G_CALLBACK (export_guests), skeleton, 0);
+  g_signal_connect_object (node, "standby-changed", G_CALLBACK (export_guests), skeleton, 0);
   g_signal_connect_object (inf_usage_monitor_get_jobs (inf_node_get_resources (node)), "changed",
                            G_CALLBACK (on_job_changed), skeleton, 0);
   export_properties (node, skeleton);
+  export_guests (node, skeleton);
   return G_DBUS_INTERFACE_SKELETON (skeleton);
 }

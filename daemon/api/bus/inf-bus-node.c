@@ -38,6 +38,12 @@ update_state (InfNode *node, gpointer user_data)
 }
 
 static void
+export_standby (InfNode *node, gpointer user_data)
+{
+  inf_dbus_node1_set_standby (user_data, inf_view_describe_standby (node));
+}
+
+static void
 on_identity_changed (InfIdentity *identity, gpointer user_data)
 {
   g_autofree char *id = inf_identity_dup_peer_id_text (identity);
@@ -197,9 +203,12 @@ inf_bus_node_new (InfNode *node, GMainLoop *loop)
   g_signal_connect_object (node, "peer-gone", G_CALLBACK (on_peer), skeleton, 0);
   inf_bus_peers_watch (node, G_DBUS_INTERFACE_SKELETON (skeleton));
   g_signal_connect_object (node, "state-changed", G_CALLBACK (update_state), skeleton, 0);
+  g_signal_connect_object (node, "grid-changed", G_CALLBACK (export_standby), skeleton, 0);
+  g_signal_connect_object (node, "standby-changed", G_CALLBACK (export_standby), skeleton, 0);
   g_signal_connect_object (identity, "changed", G_CALLBACK (on_identity_changed), skeleton, 0);
   export_properties (node, skeleton);
   update_state (node, skeleton);
+  export_standby (node, skeleton);
   on_identity_changed (identity, skeleton);
   return G_DBUS_INTERFACE_SKELETON (skeleton);
 }

@@ -112,6 +112,7 @@ on_op_value (InfOp *op, GVariant *value)
       reply.status.state_dir = NULL;
       reply.status.chat_ranks = NULL;
       reply.status.has_balance = FALSE;
+      reply.status.has_standby = FALSE;
       reply.settings = *inf_node_get_settings (op->node);
       reply.configured_port = reply.settings.port;
     }

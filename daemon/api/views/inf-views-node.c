@@ -71,6 +71,35 @@ count_active_jobs (InfNode *node)
   return n_jobs;
 }
 
+static InfSession *
+get_session (InfNode *node)
+{
+  return inf_connector_get_session (inf_node_get_connector (node));
+}
+
+/* Returns: (transfer floating): an #InfStandbyView, which is empty while the node is offline */
+GVariant *
+inf_view_describe_standby (InfNode *node)
+{
+  InfSession *session = get_session (node);
+
+  if (!session)
+    return g_variant_new ("a{sv}", NULL);
+  g_autoptr (InfStandbyView) view = inf_session_describe_standby (session);
+  return inf_record_to_variant (&inf_standby_view_type, view);
+}
+
+/* Returns: (transfer floating): a list of #InfGuestView */
+GVariant *
+inf_view_list_guests (InfNode *node)
+{
+  InfSession *session = get_session (node);
+  g_autoptr (GPtrArray) guests
+      = session ? inf_session_list_guests (session) : inf_record_list_new ();
+
+  return inf_record_list_to_variant (&inf_guest_view_type, guests);
+}
+
 /* Returns: (transfer floating): an #InfNodeView */
 GVariant *
 inf_view_describe_node (InfNode *node)
@@ -88,6 +117,9 @@ inf_view_describe_node (InfNode *node)
       &inf_connection_view_type, inf_connector_describe_state (connector), NULL);
   g_autoptr (InfSharingView) sharing
       = inf_sharing_view_new (inf_sharing_describe (inf_node_get_sharing (node)));
+  InfSession *session = get_session (node);
+  g_autoptr (InfStandbyView) standby = session ? inf_session_describe_standby (session) : NULL;
+  g_autoptr (GPtrArray) guests = session ? inf_session_list_guests (session) : NULL;
   const InfNodeView view = {
     .name = inf_node_get_name (node),
     .id = id,
@@ -111,6 +143,9 @@ inf_view_describe_node (InfNode *node)
     .n_under_replicated_keys = inf_view_get_dht_stats (node).n_under_replicated_keys,
     .balance = credits.balance,
     .rate = credits.rate,
+    .standby = standby ? *standby : (InfStandbyView){},
+    .guests = guests,
+    .has_standby = standby != NULL,
     .has_account = !inf_node_state_is_locked (inf_connector_get_state (connector)),
     .has_balance = !inf_node_state_is_locked (inf_connector_get_state (connector)),
   };

@@ -17,6 +17,8 @@
  * libinfinity/views/. Every returned GVariant is floating; lists are `aa{sv}`. */
 
 GVariant *inf_view_describe_node (InfNode *node);
+GVariant *inf_view_describe_standby (InfNode *node);
+GVariant *inf_view_list_guests (InfNode *node);
 GPtrArray *inf_view_list_capabilities (InfNode *node);
 char **inf_view_list_chat_ranks (InfNode *node);
 guint inf_view_count_peers (InfNode *node);

@@ -400,7 +400,7 @@ static void
 test_prepaid_job (InfClientFixture *fixture, gconstpointer data)
 {
   open_job (fixture, RUNNING);
-  g_assert_false (inf_gui_test_shows (fixture->root, "Continues While This Node Is Off"));
+  g_assert_false (inf_gui_test_shows (fixture->root, "Prepaid Time"));
   inf_jobs_scenario_tell (fixture->node, RUNNING, "{'prepaid-us': <@t 3600000000>}");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "per second. Prepaid for 1 hour"));
   inf_client_fixture_shoot (fixture, "job-prepaid");

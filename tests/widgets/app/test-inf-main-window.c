@@ -144,6 +144,22 @@ test_footer_follows_connection (Fixture *fixture, gconstpointer data)
 }
 
 static void
+test_footer_follows_standby (Fixture *fixture, gconstpointer data)
+{
+  open_window (fixture, 900);
+  inf_desktop_node_set (fixture->node, "Node1.Standby", "{'state': <'ready'>, 'name': <'elm'>}");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->window, "You can switch off: elm takes over."));
+  inf_desktop_node_set (fixture->node, "Node1.Standby",
+                        "{'state': <'needed'>, 'need-count': <@u 2>,"
+                        " 'needs': <[('night-1', 'no-standby'), ('night-2', 'no-standby')]>}");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->window, "2 jobs need this node"));
+  g_assert_false (inf_gui_test_shows (fixture->window, "You can switch off"));
+  inf_gui_test_screenshot (GTK_WINDOW (fixture->window), "sidebar-standby");
+  inf_desktop_node_set (fixture->node, "Node1.Standby", "@a{sv} {}");
+  INF_GUI_WAIT (!inf_gui_test_shows (fixture->window, "need this node"));
+}
+
+static void
 test_narrow_sidebar (Fixture *fixture, gconstpointer data)
 {
   GtkWidget *list;
@@ -261,6 +277,7 @@ main (int argc, char **argv)
   ADD ("title-follows-page", test_title_follows_page);
   ADD ("passphrase-has-focus-at-startup", test_passphrase_has_focus_at_startup);
   ADD ("footer-follows-connection", test_footer_follows_connection);
+  ADD ("footer-follows-standby", test_footer_follows_standby);
   ADD ("narrow-sidebar", test_narrow_sidebar);
   ADD ("warnings", test_warnings);
   ADD ("sharing-switch", test_sharing_switch);
