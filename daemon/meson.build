@@ -102,11 +102,11 @@ daemon_lib = static_library('inf-daemon', http_resources,
   'owner/inf-owner.c',
   'owner/inf-sensors.c',
   c_pch: '..' / gio_pch,
-  dependencies: [grid_chat_dep, grid_host_dep, grid_submit_dep, membership_dep, registry_dep, dht_dep, dbus_dep, json_dep, curl_dep, microhttpd_dep, db_dep])
+  dependencies: [grid_chat_dep, grid_standby_dep, membership_dep, registry_dep, dht_dep, dbus_dep, json_dep, curl_dep, microhttpd_dep, db_dep])
 
 daemon_dep = declare_dependency(
   link_with: daemon_lib,
-  dependencies: [grid_chat_dep, grid_host_dep, grid_submit_dep, membership_dep, registry_dep, dht_dep, dbus_dep, json_dep, curl_dep, microhttpd_dep, db_dep])
+  dependencies: [grid_chat_dep, grid_standby_dep, membership_dep, registry_dep, dht_dep, dbus_dep, json_dep, curl_dep, microhttpd_dep, db_dep])
 
 idle_protocol = (wayland_protocols_dep.get_variable('pkgdatadir')
   / 'staging/ext-idle-notify/ext-idle-notify-v1.xml')

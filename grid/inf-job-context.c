@@ -89,17 +89,11 @@ inf_job_context_is_guest (const InfJobContext *context)
   return context->note != NULL;
 }
 
-/* Returns the credits that jobs may reserve. Those of a guest cost at most what it has prepaid, and
- * at most half of what this node would have without them. */
+/* Returns the credits that jobs may reserve. */
 guint64
 inf_job_context_get_balance (const InfJobContext *context)
 {
-  guint64 balance_ucredits = inf_ledger_get_balance (context->ledger);
-
-  if (!inf_job_context_is_guest (context))
-    return balance_ucredits;
-  InfStandbyFunds funds = inf_standby_lease_get_funds (context->ledger, context->standby_lease);
-  guint64 used_ucredits = funds.spent_ucredits + funds.reserved_ucredits;
-  guint64 limit_ucredits = MIN (funds.prepaid_ucredits, (balance_ucredits + used_ucredits) / 2);
-  return limit_ucredits - MIN (used_ucredits, limit_ucredits);
+  if (inf_job_context_is_guest (context))
+    return inf_standby_lease_get_available (context->ledger, context->standby_lease);
+  return inf_ledger_get_balance (context->ledger);
 }

@@ -16,6 +16,7 @@ job_context_dep = declare_dependency(
 
 subdir('host')
 subdir('submit')
+subdir('standby')
 subdir('chat')
 
 # Preloaded into jobs, whose C library may be any version.

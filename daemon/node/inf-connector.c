@@ -199,6 +199,7 @@ on_sleep (InfSleepStage stage, gpointer user_data)
   if (!session)
     return;
   inf_suspender_set_asleep (session->suspender, stage != INF_SLEEP_OVER);
+  inf_standby_client_set_asleep (session->standby, stage != INF_SLEEP_OVER);
   if (stage == INF_SLEEP_NOW)
     inf_gossip_set_away (session->gossip, g_get_real_time () + G_TIME_SPAN_DAY);
   else if (stage == INF_SLEEP_OVER)

@@ -1,5 +1,6 @@
 #include "daemon/node/inf-session.h"
 
+#include "daemon/owner/inf-sensors.h"
 #include "grid/submit/inf-queue-shutdown.h"
 
 #include <string.h>
@@ -29,6 +30,7 @@ inf_session_class_init (InfSessionClass *klass)
 
   object_class->dispose = inf_session_dispose;
   g_signal_new ("capacity-changed", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 0);
+  g_signal_new ("standby-changed", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 0);
 }
 
 static void
@@ -118,6 +120,29 @@ start_jobs (InfSession *self)
   self->settlements = inf_settlement_sender_new (self->context, store, self->jobs);
 }
 
+static void
+on_standby_changed (InfSession *self)
+{
+  g_signal_emit_by_name (self, "standby-changed");
+}
+
+/* Starts both roles: that of a standby, and that of a submitter who has one. */
+static void
+start_standby (InfSession *self)
+{
+  InfStandbyStore *store = self->parts.storage->standby;
+  const InfGuestServices services = { self->context, store, self->jobs, self->settlements };
+  gboolean has_battery;
+
+  inf_power_read (INF_POWER_SUPPLIES, &has_battery);
+  self->guests = inf_standby_service_new (&services, self->host, has_battery);
+  self->standby = inf_standby_client_new (self->jobs, store);
+  g_signal_connect_object (self->guests, "changed", G_CALLBACK (on_standby_changed), self,
+                           G_CONNECT_SWAPPED);
+  g_signal_connect_object (self->standby, "changed", G_CALLBACK (on_standby_changed), self,
+                           G_CONNECT_SWAPPED);
+}
+
 static GPtrArray *
 list_peers (gpointer gossip)
 {
@@ -179,6 +204,7 @@ inf_session_open (const InfSessionParts *parts, GError **error)
   self->context = create_context (self);
   start_hosting (self);
   start_jobs (self);
+  start_standby (self);
   inf_transfer_queue_open (storage->transfers, self->links, self->context->files, list_peers,
                            self->gossip);
   self->registry = inf_registry_new (self->gossip, self->links, storage->owner_files);
@@ -222,6 +248,10 @@ inf_session_close (InfSession *self)
       g_clear_object (&self->registry);
       inf_transfer_queue_close (self->parts.storage->transfers,
                                 "this node was disconnected from its grid");
+      inf_standby_client_stop (self->standby);
+      g_clear_object (&self->standby);
+      inf_standby_service_stop (self->guests);
+      g_clear_object (&self->guests);
       g_clear_object (&self->settlements);
       g_clear_object (&self->jobs);
       inf_usage_monitor_set_host (self->parts.resources, NULL);
@@ -237,6 +267,15 @@ inf_session_close (InfSession *self)
   inf_peer_network_close (self->network);
 }
 
+/* Most tests switch a submitter off to see what its jobs do without a standby. */
+static const char *
+get_standby_choice (InfSession *self)
+{
+  const char *setting = self->parts.settings->standby;
+
+  return g_str_equal (setting, INF_STANDBY_AUTO) && g_getenv ("INFINITY_NO_STANDBY") ? INF_STANDBY_NONE : setting;
+}
+
 /**
  * inf_session_apply_settings:
  *
@@ -247,6 +286,8 @@ inf_session_apply_settings (InfSession *self)
 {
   inf_capacity_apply (self->capacity);
   inf_suspender_apply_policy (self->suspender);
+  inf_standby_service_set_enabled (self->guests, self->parts.settings->stands_by);
+  inf_standby_client_set_choice (self->standby, get_standby_choice (self));
   inf_registry_set_supernode_mode (self->registry, self->parts.settings->supernode);
   inf_gossip_set_public_address (self->gossip, self->parts.settings->address);
   /* This does not wait for the election, so that a relay serves right after a restart. */
@@ -285,7 +326,7 @@ on_host_stopped (GObject *source, GAsyncResult *result, gpointer task)
 }
 
 static void
-on_jobs_stopped (GObject *source, GAsyncResult *result, gpointer task)
+on_standby_told (GObject *source, GAsyncResult *result, gpointer task)
 {
   InfSession *self = g_task_get_source_object (task);
   const Stop *stop = g_task_get_task_data (task);
@@ -298,6 +339,18 @@ on_jobs_stopped (GObject *source, GAsyncResult *result, gpointer task)
     on_host_stopped (NULL, NULL, task);
 }
 
+static void
+on_jobs_stopped (GObject *source, GAsyncResult *result, gpointer task)
+{
+  InfSession *self = g_task_get_source_object (task);
+  const Stop *stop = g_task_get_task_data (task);
+
+  if (self->standby && !self->is_cloned)
+    inf_standby_client_leave_async (self->standby, !stop->is_leaving_grid, on_standby_told, task);
+  else
+    on_standby_told (NULL, NULL, task);
+}
+
 /* Returns the counterpart of a host's @cause for this node's own jobs. */
 static InfCauseCode
 get_cause_for_jobs (InfCauseCode cause)
@@ -306,6 +359,18 @@ get_cause_for_jobs (InfCauseCode cause)
     return INF_CAUSE_SUBMITTER_DISCONNECTED;
   return cause == INF_CAUSE_HOST_IS_COPY ? INF_CAUSE_SUBMITTER_IS_COPY
                                          : INF_CAUSE_SUBMITTER_SHUTTING_DOWN;
+}
+
+static void
+on_flushed (GObject *source, GAsyncResult *result, gpointer task)
+{
+  InfSession *self = g_task_get_source_object (task);
+  const Stop *stop = g_task_get_task_data (task);
+
+  if (self->jobs)
+    inf_queue_shutdown_async (self->jobs, get_cause_for_jobs (stop->cause), on_jobs_stopped, task);
+  else
+    on_jobs_stopped (NULL, NULL, task);
 }
 
 /**
@@ -328,7 +393,13 @@ inf_session_stop_async (InfSession *session, InfCauseCode cause, guint timeout_m
   inf_capacity_set_draining (session->capacity, TRUE);
   if (is_leaving_grid)
     inf_capacity_withdraw (session->capacity);
-  inf_queue_shutdown_async (session->jobs, get_cause_for_jobs (cause), on_jobs_stopped, task);
+  inf_standby_service_stop (session->guests);
+  if (is_leaving_grid || session->is_cloned)
+    inf_standby_client_stop (session->standby);
+  if (!inf_standby_client_prepare_stop (session->standby))
+    inf_standby_client_flush_async (session->standby, on_flushed, task);
+  else
+    on_flushed (NULL, NULL, task);
 }
 
 /**
@@ -398,4 +469,20 @@ inf_session_count_leases (InfSession *session)
       n += is_active;
     }
   return n;
+}
+
+/* Returns: (transfer full): whether this node's jobs would go on without it */
+InfStandbyView *
+inf_session_describe_standby (InfSession *session)
+{
+  return session->standby ? inf_standby_client_describe (session->standby)
+                          : inf_record_new (&inf_standby_view_type);
+}
+
+/* Returns: (transfer full) (element-type InfGuestView): the submitters that it stands by for */
+GPtrArray *
+inf_session_list_guests (InfSession *session)
+{
+  return session->guests ? inf_standby_service_list_guests (session->guests)
+                         : inf_record_list_new ();
 }

@@ -8,7 +8,8 @@
 #include "discovery/membership/inf-reachability.h"
 #include "discovery/registry/inf-registry.h"
 #include "grid/chat/inf-chat.h"
-#include "grid/submit/inf-settlement-sender.h"
+#include "grid/standby/guest/inf-standby-service.h"
+#include "grid/standby/submitter/inf-standby-client.h"
 
 /* How long a stopping host waits for submitters to download their output files and pay. */
 #define INF_SESSION_STOP_TIMEOUT_MS 10000
@@ -43,6 +44,7 @@ G_DECLARE_FINAL_TYPE (InfSession, inf_session, INF, SESSION, GObject)
  *
  * Signals:
  * `capacity-changed`: the capacity was announced to peers, or a job was suspended or resumed
+ * `standby-changed`: inf_session_describe_standby() or inf_session_list_guests() has another result
  */
 struct _InfSession
 {
@@ -61,6 +63,8 @@ struct _InfSession
   InfSuspender *suspender;
   InfJobQueue *jobs;
   InfSettlementSender *settlements;
+  InfStandbyService *guests;
+  InfStandbyClient *standby;
   InfRegistry *registry;
   InfReachability *reachability;
   guint relay_timer;
@@ -80,3 +84,5 @@ void inf_session_close (InfSession *session);
 void inf_session_apply_settings (InfSession *session);
 gboolean inf_session_is_idle (InfSession *session, gboolean counts_detached);
 guint inf_session_count_leases (InfSession *session);
+InfStandbyView *inf_session_describe_standby (InfSession *session);
+GPtrArray *inf_session_list_guests (InfSession *session);

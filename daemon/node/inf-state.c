@@ -45,16 +45,17 @@ const InfStateMigration inf_state_migrations[] = {
 
 /* These are not in the stores' headers, whose other users don't depend on SQLite. */
 extern const InfDbSchema inf_chat_store_schema, inf_dht_store_schema, inf_history_schema,
-    inf_job_store_schema, inf_ledger_schema, inf_provenance_schema;
+    inf_job_store_schema, inf_ledger_schema, inf_provenance_schema, inf_standby_store_schema;
 
 static const struct
 {
   const char *pattern;
   const InfDbSchema *schema;
 } databases[] = {
-  { "chat.db", &inf_chat_store_schema }, { "dht-*.db", &inf_dht_store_schema },
-  { "history.db", &inf_history_schema }, { "jobs.db", &inf_job_store_schema },
-  { "ledger-*.db", &inf_ledger_schema }, { "provenance.db", &inf_provenance_schema },
+  { "chat.db", &inf_chat_store_schema },       { "dht-*.db", &inf_dht_store_schema },
+  { "history.db", &inf_history_schema },       { "jobs.db", &inf_job_store_schema },
+  { "ledger-*.db", &inf_ledger_schema },       { "provenance.db", &inf_provenance_schema },
+  { "standby.db", &inf_standby_store_schema }, { "standby/*/jobs.db", &inf_job_store_schema },
 };
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (glob_t, globfree)

@@ -86,6 +86,7 @@ inf_storage_open (const char *state_dir, GError **error)
   g_autofree char *local_software = g_build_filename (state_dir, "local-software", NULL);
   g_autofree char *jobs = g_build_filename (state_dir, "jobs.db", NULL);
   g_autofree char *provenance = g_build_filename (state_dir, "provenance.db", NULL);
+  g_autofree char *standby = g_build_filename (state_dir, "standby.db", NULL);
   g_autofree char *results = g_build_filename (state_dir, "results", NULL);
   g_autofree char *traffic = g_build_filename (state_dir, "traffic", NULL);
   g_autofree char *files = g_build_filename (state_dir, "files", NULL);
@@ -117,6 +118,9 @@ inf_storage_open (const char *state_dir, GError **error)
   self->job_store = inf_job_store_open (jobs, error);
   if (!self->job_store)
     return NULL;
+  self->standby = inf_standby_store_open (standby, self->store, error);
+  if (!self->standby)
+    return NULL;
   inf_store_defer_removal (self->store);
   self->software_finder = inf_software_finder_new (local_software, self->file_cache);
   inf_old_links_disable (results);
@@ -146,6 +150,7 @@ inf_storage_free (InfStorage *self)
   g_clear_pointer (&self->folders, inf_shared_folders_free);
   g_clear_pointer (&self->owner_files, inf_owner_files_free);
   g_clear_pointer (&self->result_writer, inf_result_writer_free);
+  g_clear_pointer (&self->standby, inf_standby_store_unref);
   g_clear_pointer (&self->results, inf_results_unref);
   g_clear_pointer (&self->file_cache, inf_file_cache_unref);
   g_clear_pointer (&self->software_finder, inf_software_finder_unref);

@@ -5,6 +5,7 @@
 #include "discovery/files/inf-transfer-queue.h"
 #include "grid/cache/inf-file-cache.h"
 #include "grid/detect/inf-software-finder.h"
+#include "grid/standby/inf-standby-store.h"
 #include "grid/submit/result/inf-result-writer.h"
 #include "results/inf-provenance.h"
 
@@ -30,6 +31,7 @@ typedef struct
   InfProvenance *provenance;
   InfResults *results;
   InfResultWriter *result_writer;
+  InfStandbyStore *standby;
   InfTraffic *traffic;
   InfSharedFolders *folders;
   InfOwnerFiles *owner_files;

@@ -6,7 +6,6 @@
 
 #define INTERVAL_S 5
 #define AWAY_S (10 * 60)
-#define POWER_SUPPLIES "/sys/class/power_supply"
 /* The weight of the newest sample in the moving average of the CPU load. A burst of a few
  * seconds should not pause sharing. */
 #define SMOOTHING 0.3
@@ -48,7 +47,7 @@ static void
 read_sensors (InfOwner *self, InfOwnerSensors *ret_sensors, const char **ret_idle_source)
 {
   ret_sensors->idle_s = inf_idle_watch_get_idle_s (self->idle_watch, ret_idle_source);
-  ret_sensors->power = inf_power_read (POWER_SUPPLIES, &self->has_battery);
+  ret_sensors->power = inf_power_read (INF_POWER_SUPPLIES, &self->has_battery);
   ret_sensors->busy_percent = (int)self->busy_percent;
   ret_sensors->month_bytes = self->funcs.month_bytes (self->user_data);
   ret_sensors->is_shared_by_other_node = self->claim && !inf_machine_claim_hold (self->claim);

@@ -35,6 +35,8 @@ double inf_memory_read_available_share (void);
 gboolean inf_memory_used_parse (const char *meminfo, guint64 *ret_bytes);
 gboolean inf_memory_used_read (guint64 *ret_bytes);
 
+#define INF_POWER_SUPPLIES "/sys/class/power_supply"
+
 InfPower inf_power_read (const char *supplies_dir, gboolean *ret_has_battery);
 
 gint64 inf_terminals_idle_s (const char *dev_dir, gint64 now_unix_s);

@@ -172,6 +172,29 @@ inf_pack_reader_read (InfPackReader *reader, void *buffer, gsize size_bytes, GEr
   return TRUE;
 }
 
+static gboolean
+copy_content (InfPackReader *reader, const InfObject *object, int fd, GError **error)
+{
+  const guint64 max_piece_bytes = 4 << 20;
+  g_autofree guint8 *piece = g_malloc (MIN (object->size_bytes, max_piece_bytes) + 1);
+  g_autoptr (InfSha256) hash = inf_sha256_new ();
+  InfObjectId id;
+
+  for (guint64 offset = 0; offset < object->size_bytes; offset += max_piece_bytes)
+    {
+      gsize size_bytes = MIN (object->size_bytes - offset, max_piece_bytes);
+
+      if (!inf_pack_reader_read (reader, piece, size_bytes, error)
+          || !inf_sparse_write (fd, piece, size_bytes, offset, error))
+        return FALSE;
+      inf_sha256_update (hash, piece, size_bytes);
+    }
+  inf_sha256_finish (hash, id.bytes);
+  if (!inf_object_id_equal (&id, &object->id))
+    return inf_error_set (error, INF_ERROR_CORRUPT, "checksum mismatch in a downloaded file");
+  return TRUE;
+}
+
 /**
  * inf_pack_reader_extract:
  * @object: smaller than %INF_CHUNKED_MIN_BYTES, so that it fits into memory
@@ -183,23 +206,15 @@ gboolean
 inf_pack_reader_extract (InfPackReader *reader, InfStore *store, const InfObject *object,
                          GError **error)
 {
-  g_autofree guint8 *content = g_malloc (object->size_bytes + 1);
-  InfObjectId id;
   char *path;
-
-  if (!inf_pack_reader_read (reader, content, object->size_bytes, error))
-    return FALSE;
-  inf_sha256_of_data (content, object->size_bytes, id.bytes);
-  if (!inf_object_id_equal (&id, &object->id))
-    return inf_error_set (error, INF_ERROR_CORRUPT, "checksum mismatch in a downloaded file");
   inf_autofd int fd = inf_store_create_temporary (store, &path, error);
   if (fd < 0)
     return FALSE;
   if (ftruncate (fd, (off_t)object->size_bytes) != 0)
     inf_error_set_errno (error, inf_error_code_for_write (errno), "cannot unpack the files");
   else if (inf_store_has_space (store, 0, object->size_bytes, error)
-           && inf_sparse_write (fd, content, object->size_bytes, 0, error))
-    return inf_store_adopt (store, path, &id, NULL, error);
+           && copy_content (reader, object, fd, error))
+    return inf_store_adopt (store, path, &object->id, NULL, error);
   inf_store_discard (store, path);
   return FALSE;
 }

@@ -119,6 +119,19 @@ inf_standby_lease_get_funds (InfLedger *ledger, InfLease *lease)
   return funds;
 }
 
+/* Returns what the standby may still reserve under @lease. The submitter's jobs cost at most what
+ * it has prepaid, and at most half of what this node would have without them. */
+guint64
+inf_standby_lease_get_available (InfLedger *ledger, InfLease *lease)
+{
+  InfStandbyFunds funds = inf_standby_lease_get_funds (ledger, lease);
+  guint64 used_ucredits = funds.spent_ucredits + funds.reserved_ucredits;
+  guint64 limit_ucredits
+      = MIN (funds.prepaid_ucredits, (inf_ledger_get_balance (ledger) + used_ucredits) / 2);
+
+  return limit_ucredits - MIN (used_ucredits, limit_ucredits);
+}
+
 /**
  * inf_standby_lease_bill:
  * @is_final: whether to end the claim, which adds the bill to the balance. Later calls do nothing
@@ -157,7 +170,8 @@ inf_standby_lease_replace (InfLedger *ledger, InfLease *old, InfLease *lease, GE
 {
   if (inf_standby_lease_get_funds (ledger, lease).prepaid_ucredits
       < inf_standby_lease_get_funds (ledger, old).reserved_ucredits)
-    return inf_error_set (error, INF_ERROR_NO_CREDITS, "the voucher does not cover the open leases");
+    return inf_error_set (error, INF_ERROR_NO_CREDITS,
+                          "the voucher does not cover the open leases");
   return inf_db_execute (ledger->db, error,
                          "UPDATE escrows INDEXED BY escrows_open SET listed_job = ?2"
                          " WHERE paid IS NULL AND listed_job = ?1",

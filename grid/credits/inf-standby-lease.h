@@ -30,10 +30,11 @@ InfLease *inf_standby_lease_grant (InfLedger *ledger, const InfGridId *grid,
 gboolean inf_standby_lease_accept_voucher (InfLedger *ledger, InfLease *lease, GBytes *voucher,
                                            GError **error);
 InfStandbyFunds inf_standby_lease_get_funds (InfLedger *ledger, InfLease *lease);
+guint64 inf_standby_lease_get_available (InfLedger *ledger, InfLease *lease);
 gboolean inf_standby_lease_bill (InfLedger *ledger, InfLease *lease, gboolean is_final,
                                  GError **error);
 gboolean inf_standby_lease_replace (InfLedger *ledger, InfLease *old, InfLease *lease,
- GError **error);
+                                    GError **error);
 
 /* The submitter's side */
 gboolean inf_standby_lease_verify (InfLease *lease, const InfGridId *grid, const InfPeerId *standby,

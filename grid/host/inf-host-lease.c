@@ -824,6 +824,18 @@ inf_host_lease_note_exit (InfHostLease *lease, InfLeaseEventType type)
   inf_host_lease_handle (lease, type);
 }
 
+/* @caller: is about to end the program. If that is a standby, the submitter must not take the exit
+ * status for the program's own. */
+void
+inf_host_lease_note_interruption (InfHostLease *lease, const InfPeerId *caller)
+{
+  if (lease->machine.phase != INF_LEASE_PHASE_RUNNING
+      || inf_lease_files_get_prepare (lease->parts.files)->own_index != INF_SANDBOX_FIRST_HOST_INDEX
+      || inf_peer_id_equal (caller, &inf_host_lease_get_tenant (lease)->principal))
+    return;
+  handle (lease, (InfLeaseEvent){ INF_LEASE_ON_FAILURE, &(InfCause){ INF_CAUSE_STANDBY_ENDED } });
+}
+
 /**
  * inf_host_lease_charge:
  * @now_us: monotonic time, the same for all leases

@@ -105,6 +105,7 @@ GBytes *inf_host_lease_read_log (InfHostLease *lease, guint64 offset, gsize max_
 void inf_host_lease_handle (InfHostLease *lease, InfLeaseEventType type);
 gboolean inf_host_lease_can_extend (InfHostLease *lease);
 void inf_host_lease_extend (InfHostLease *lease, gint64 time_limit_us);
+void inf_host_lease_note_interruption (InfHostLease *lease, const InfPeerId *caller);
 void inf_host_lease_check_free_space (InfHostLease *lease);
 void inf_host_lease_note_notice (InfHostLease *lease, const InfPeerId *sender);
 

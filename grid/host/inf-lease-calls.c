@@ -503,6 +503,7 @@ inf_lease_serve_terminate (InfHostLease *lease, InfRpcCall *call)
 {
   const InfLeaseTerminate *request = inf_rpc_get_request (call);
 
+  inf_host_lease_note_interruption (lease, inf_rpc_get_peer_id (call));
   inf_host_lease_handle (lease, INF_LEASE_ON_SIGNAL);
   /* The submitter may notice a lost host before this host has missed a heartbeat. */
   if (request->has_lost_host)
@@ -528,6 +529,7 @@ void
 inf_lease_serve_stop (InfHostLease *lease, InfRpcCall *call)
 {
   inf_host_lease_check_free_space (lease);
+  inf_host_lease_note_interruption (lease, inf_rpc_get_peer_id (call));
   inf_host_lease_end_async (lease, NULL, on_stopped, call);
 }
 

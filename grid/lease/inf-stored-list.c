@@ -2,9 +2,9 @@
 
 #include <unistd.h>
 
-static gboolean
-put_bytes (InfStore *store, InfStorePins *pins, GBytes *bytes, InfObject *ret_object,
-           GError **error)
+gboolean
+inf_stored_bytes_put (InfStore *store, InfStorePins *pins, GBytes *bytes, InfObject *ret_object,
+                      GError **error)
 {
   InfObjectId id;
 
@@ -16,8 +16,9 @@ put_bytes (InfStore *store, InfStorePins *pins, GBytes *bytes, InfObject *ret_ob
   return TRUE;
 }
 
-static GBytes *
-map_object (InfStore *store, const InfObject *object, GError **error)
+/* Returns: (transfer full) (nullable): the content of @object */
+GBytes *
+inf_stored_bytes_get (InfStore *store, const InfObject *object, GError **error)
 {
   guint64 size_bytes;
 
@@ -41,7 +42,7 @@ inf_stored_list_put (InfStore *store, InfStorePins *pins, InfFileList *list, Inf
 {
   g_autoptr (GBytes) bytes = inf_file_list_encode (list);
 
-  return put_bytes (store, pins, bytes, ret_object, error);
+  return inf_stored_bytes_put (store, pins, bytes, ret_object, error);
 }
 
 /**
@@ -54,7 +55,7 @@ inf_stored_list_put (InfStore *store, InfStorePins *pins, InfFileList *list, Inf
 InfFileList *
 inf_stored_list_get (InfStore *store, const InfObject *object, GError **error)
 {
-  g_autoptr (GBytes) bytes = map_object (store, object, error);
+  g_autoptr (GBytes) bytes = inf_stored_bytes_get (store, object, error);
 
   return bytes ? inf_file_list_decode (bytes, error) : NULL;
 }
@@ -66,14 +67,14 @@ inf_stored_manifest_put (InfStore *store, InfStorePins *pins, const InfManifest 
 {
   g_autoptr (GBytes) bytes = inf_manifest_encode (manifest);
 
-  return put_bytes (store, pins, bytes, ret_object, error);
+  return inf_stored_bytes_put (store, pins, bytes, ret_object, error);
 }
 
 /* Like inf_stored_list_get(), with the errors of inf_manifest_decode(). */
 InfManifest *
 inf_stored_manifest_get (InfStore *store, const InfObject *object, GError **error)
 {
-  g_autoptr (GBytes) bytes = map_object (store, object, error);
+  g_autoptr (GBytes) bytes = inf_stored_bytes_get (store, object, error);
 
   return bytes ? inf_manifest_decode_shared (bytes, object->id.bytes, error) : NULL;
 }

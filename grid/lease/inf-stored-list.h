@@ -7,6 +7,10 @@
 /* A file list that is too large for a message is stored and transferred as an object. These
  * functions block. */
 
+gboolean inf_stored_bytes_put (InfStore *store, InfStorePins *pins, GBytes *bytes,
+                               InfObject *ret_object, GError **error);
+GBytes *inf_stored_bytes_get (InfStore *store, const InfObject *object, GError **error);
+
 gboolean inf_stored_list_put (InfStore *store, InfStorePins *pins, InfFileList *list,
                               InfObject *ret_object, GError **error);
 InfFileList *inf_stored_list_get (InfStore *store, const InfObject *object, GError **error);

@@ -23,7 +23,8 @@ G_DECLARE_FINAL_TYPE (InfJobQueue, inf_job_queue, INF, JOB_QUEUE, GObject)
  * `run-ended` (InfRun *run): its job has taken over its cost
  * `job-activated` (InfActiveJob *active): emitted before the job's first event
  * `release-due` (InfActiveJob *active): only in a guest's queue; the handler must release the job
- * `pack-requested` (InfRpcCall *call): a `job.pack` call names no run; returns whether it is handled
+ * `pack-requested` (InfRpcCall *call): a `job.pack` call names no run; returns whether it is
+ * handled
  */
 
 InfJobQueue *inf_job_queue_new (InfJobContext *context, InfJobStore *job_store,

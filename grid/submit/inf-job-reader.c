@@ -104,6 +104,22 @@ inf_job_reader_new_for_release (InfJobContext *context, InfJobStore *store, InfJ
   return self;
 }
 
+/* Returns: (transfer full) (nullable): a reader that tries the release of a held job now, without
+ *   the outputs of its dependencies. It fails with #INF_ERROR_BAD_DATA if that is impossible */
+InfJobReader *
+inf_job_reader_new_for_draft (InfJobContext *context, InfJobStore *store, InfJob *job,
+                              GError **error)
+{
+  g_autoptr (InfCopy) copy = inf_copy_new ();
+  InfJobReader *self = create_for_job (context, store, job, copy, error);
+
+  if (!self)
+    return NULL;
+  self->required = inf_record_list_new ();
+  self->is_draft = true;
+  return self;
+}
+
 void
 inf_job_reader_free (InfJobReader *self)
 {
@@ -244,6 +260,8 @@ read_adapted_project (InfJobReader *self, const InfJobSnapshot *saved, GError **
     {
       if (self->is_check)
         inf_held_spec_omit_missing (adapted);
+      else if (self->is_draft)
+        inf_held_spec_omit_missing_inputs (adapted);
       snapshot = read_project (self, adapted, error);
     }
   if (script_folder)
@@ -267,6 +285,11 @@ read_held_job (InfJobReader *self, GError **error)
     return NULL;
   if (!inf_held_spec_reads_later (self->spec))
     return g_steal_pointer (&saved);
+  if (self->is_draft && inf_held_spec_lacks_essentials (self->spec))
+    {
+      inf_error_set (error, INF_ERROR_BAD_DATA, "an earlier job has yet to create its files");
+      return NULL;
+    }
   return read_adapted_project (self, saved, error);
 }
 

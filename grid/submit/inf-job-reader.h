@@ -27,6 +27,7 @@ typedef struct
   GPtrArray *old_matches; /* borrowed; see inf_file_choice_make() */
   GPtrArray *required;    /* only for a release; see inf_job_dependencies_list_required() */
   bool is_check;          /* the job will be held, and reads its files when it is released */
+  bool is_draft;          /* see inf_job_reader_new_for_draft() */
 } InfJobReader;
 
 InfJobReader *inf_job_reader_new (InfJobContext *context, InfJobSpec *spec,
@@ -36,6 +37,8 @@ InfJobReader *inf_job_reader_new_for_retry (InfJobContext *context, InfJobStore 
                                             GError **error);
 InfJobReader *inf_job_reader_new_for_release (InfJobContext *context, InfJobStore *store,
                                               InfJob *job, GError **error);
+InfJobReader *inf_job_reader_new_for_draft (InfJobContext *context, InfJobStore *store, InfJob *job,
+                                            GError **error);
 void inf_job_reader_free (InfJobReader *self);
 
 void inf_job_reader_read_async (InfJobReader *self, GAsyncReadyCallback callback,

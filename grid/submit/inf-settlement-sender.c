@@ -475,8 +475,8 @@ settle_if_orphaned (InfSettlementSender *self, const InfLedgerEscrow *held, InfL
   g_autoptr (GError) error = NULL;
   guint64 paid_ucredits;
 
-  if (inf_lease_get_terms (lease)->slots == 0 || inf_job_queue_find_runner (self->jobs, held->job_id)
-      || is_used_by_guest (self, held))
+  if (inf_lease_get_terms (lease)->slots == 0
+      || inf_job_queue_find_runner (self->jobs, held->job_id) || is_used_by_guest (self, held))
     return;
   g_autoptr (InfLeaseClient) client = inf_lease_client_new_held (
       self->context, &inf_lease_get_terms (lease)->host, "a host", lease, held->signed_ucredits);

@@ -2,6 +2,10 @@
 
 #include "common/record/inf-record.h"
 
+/* The values of the setting `standby`, besides the name of a node. */
+#define INF_STANDBY_AUTO "auto"
+#define INF_STANDBY_NONE "none"
+
 /**
  * InfStandbyState:
  * @INF_STANDBY_IDLE: this node has no unfinished jobs

@@ -38,12 +38,12 @@ check_standby (InfNode *node, GVariant *policy, GError **error)
 {
   const InfAccount *account = inf_node_get_account (node);
   g_autoptr (GError) reason = NULL;
-  const char *name = INF_SETTINGS_STANDBY_AUTO;
+  const char *name = INF_STANDBY_AUTO;
   InfPeerId id;
 
   g_variant_lookup (policy, "standby", "&s", &name);
-  if (g_str_equal (name, INF_SETTINGS_STANDBY_AUTO)
-      || g_str_equal (name, INF_SETTINGS_STANDBY_NONE))
+  if (g_str_equal (name, INF_STANDBY_AUTO)
+      || g_str_equal (name, INF_STANDBY_NONE))
     return TRUE;
   if (!inf_node_name_resolve (account->membership, name, &id, &reason))
     return inf_error_set (error, INF_ERROR_INVALID, "invalid standby: %s", reason->message);

@@ -45,7 +45,8 @@ void inf_job_net_access_async (InfJobNet *net, const guint8 *job_id, const InfPe
                                GCancellable *cancellable, GAsyncReadyCallback callback,
                                gpointer user_data);
 InfLinkChannel *inf_job_net_member_access_finish (GAsyncResult *result, GError **error);
-void inf_job_net_member_refuse_dht (InfJobNetMember *member, GSourceOnceFunc func, gpointer user_data);
+void inf_job_net_member_refuse_dht (InfJobNetMember *member, GSourceOnceFunc func,
+                                    gpointer user_data);
 void inf_job_net_member_allow_access (InfJobNetMember *member, const InfPeerId *peer_id);
 void inf_job_net_member_set_direct (InfJobNetMember *member, InfDirectSockets *direct);
 guint64 inf_job_net_member_count_forwarded_bytes (InfJobNetMember *member);

@@ -185,6 +185,13 @@ add_unsent_links (InfArrayInputs *self, InfTree *files)
   g_ptr_array_extend_and_steal (files, links);
 }
 
+/* Returns whether @entry, an input of a batch, stands for the file of another task. */
+gboolean
+inf_array_inputs_is_unsent (const InfTreeEntry *entry)
+{
+  return g_strcmp0 (entry->target, UNSENT_TARGET) == 0;
+}
+
 /* Saves the snapshot of @batch, which runs the tasks at @positions (of guint32). */
 gboolean
 inf_array_inputs_give (InfArrayInputs *self, InfRun *batch, const GArray *positions, GError **error)

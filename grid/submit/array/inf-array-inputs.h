@@ -12,6 +12,7 @@ void inf_array_inputs_free (InfArrayInputs *self);
 guint64 inf_array_inputs_count_bytes (const InfArrayInputs *self, guint position);
 gboolean inf_array_inputs_give (InfArrayInputs *self, InfRun *batch, const GArray *positions,
                                 GError **error);
+gboolean inf_array_inputs_is_unsent (const InfTreeEntry *entry);
 guint64 inf_array_inputs_count_changes (const GPtrArray *changes);
 gboolean inf_array_inputs_adopt_software (InfArrayInputs *self, const InfRun *batch,
                                           GError **error);

@@ -41,7 +41,7 @@ struct _InfArray
   GPtrArray *batches; /* of InfBatch, oldest first */
   guint timer;
   gboolean lacks_slots;
-  GBytes *groups; /* see inf_array_set_groups(); or NULL */
+  GBytes *groups;        /* see inf_array_set_groups(); or NULL */
   guint64 carried_bytes; /* of the outputs that have become inputs of later batches */
 
   InfBatch *accepting; /* or NULL */
@@ -445,7 +445,11 @@ fits_result (InfArray *self, const InfJobCommit *outputs)
 static gboolean
 carries_over (InfArray *self)
 {
-  if (self->table->range.max_running != 1 && self->carried_bytes > MAX_CARRIED_BYTES)
+  /* A submitter could not tell which state of an earlier batch its standby has used. */
+  gboolean is_too_much
+      = self->carried_bytes > MAX_CARRIED_BYTES || inf_job_context_is_guest (self->driver->context);
+
+  if (self->table->range.max_running != 1 && is_too_much)
     self->job->tasks.is_parallel = TRUE;
   return !self->job->tasks.is_parallel;
 }
@@ -903,7 +907,7 @@ inf_array_adopt (InfArray *self, InfRun *run, InfJobSnapshot *inputs, GError **e
     return FALSE;
   inf_job_snapshot_pin (inputs, pins);
   inf_result_writer_set_inputs (self->driver->result_writer, run->id_text, g_steal_pointer (&pins));
-  if (count_working (self) > 0 && self->table->range.max_running != 1)
+  if (self->table->range.max_running != 1)
     self->job->tasks.is_parallel = TRUE;
   self->job->tasks.n_batches = run->batch.number;
   InfJobRunner *runner = inf_active_job_adopt_run (self->active, run);
@@ -935,6 +939,15 @@ gboolean
 inf_array_is_accepting (InfArray *self)
 {
   return is_accepting (self) || self->must_merge;
+}
+
+/* Returns whether it only has to complete its log. */
+gboolean
+inf_array_is_ending (InfArray *self)
+{
+  if (!self->table || self->batches->len > 0)
+    return FALSE;
+  return is_stopping (self->job) || count_committed (self->table, INF_ARRAY_TASK_QUEUED) == 0;
 }
 
 /* Returns: (transfer full): those of @positions that are in the same group as the first */

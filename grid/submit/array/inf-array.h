@@ -1,6 +1,7 @@
 #pragma once
 
 #include "grid/submit/array/inf-batch.h"
+#include "grid/submit/inputs/inf-job-snapshot.h"
 #include "grid/submit/plan/inf-schedule.h"
 #include "grid/submit/run/inf-active-job.h"
 #include "grid/submit/task/inf-task-table.h"
@@ -32,6 +33,7 @@ gboolean inf_array_adopt (InfArray *self, InfRun *run, InfJobSnapshot *inputs, G
 void inf_array_set_groups (InfArray *self, GBytes *groups);
 const GPtrArray *inf_array_get_batches (InfArray *self);
 gboolean inf_array_is_accepting (InfArray *self);
+gboolean inf_array_is_ending (InfArray *self);
 
 gboolean inf_array_awaits_tasks (const InfJob *job);
 InfTaskTable *inf_array_get_table (InfArray *self);

@@ -218,7 +218,8 @@ count_final_tasks (const InfBatch *self)
 static gboolean
 has_duplicate (const InfBatch *self, const InfTaskTable *table)
 {
-  for (guint i = MAX (self->n_committed, self->run->batch.n_prior); i < self->report.ended->len; i++)
+  for (guint i = MAX (self->n_committed, self->run->batch.n_prior); i < self->report.ended->len;
+       i++)
     {
       InfArrayTaskState state = table->rows[inf_batch_get_ended (self, i)->position].state;
 
@@ -435,8 +436,7 @@ on_downloaded (GObject *source, GAsyncResult *result, gpointer user_data)
 static void
 download_savepoint (InfBatch *self, InfLeaseClient *client)
 {
-  inf_lease_client_collect_async (client, self->run, NULL,
-                                  self->download, on_downloaded, self);
+  inf_lease_client_collect_async (client, self->run, NULL, self->download, on_downloaded, self);
 }
 
 static void

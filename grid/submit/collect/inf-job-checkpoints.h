@@ -12,5 +12,5 @@ void inf_job_checkpoints_serve_offer (InfJobCheckpoints *self, InfRpcCall *call)
 void inf_job_checkpoints_collect_async (InfJobCheckpoints *self, InfLeaseClient *client,
                                         GAsyncReadyCallback callback, gpointer user_data);
 void inf_job_checkpoints_collect_kept_async (InfJobCheckpoints *self, GAsyncReadyCallback callback,
- gpointer user_data);
+                                             gpointer user_data);
 gboolean inf_job_checkpoints_collect_finish (GAsyncResult *result, GError **error);

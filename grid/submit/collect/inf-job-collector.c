@@ -276,8 +276,8 @@ on_lookups_read (GObject *source, GAsyncResult *result, gpointer user_data)
       return;
     }
   clients = list_clients (self);
-  inf_lease_client_collect_async (self->client, self->driver->run, clients, self->driver->cancellable,
-                                  on_collected, self);
+  inf_lease_client_collect_async (self->client, self->driver->run, clients,
+                                  self->driver->cancellable, on_collected, self);
 }
 
 static void

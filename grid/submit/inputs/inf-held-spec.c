@@ -57,11 +57,9 @@ omit_missing_programs (InfJobSpec *spec)
     spec->kind = INF_PROGRAM_INSTALLED;
 }
 
-/* Removes the programs, inputs and tasks that an earlier job may still create. Blocks. */
 void
-inf_held_spec_omit_missing (InfJobSpec *spec)
+inf_held_spec_omit_missing_inputs (InfJobSpec *spec)
 {
-  omit_missing_programs (spec);
   for (guint i = spec->inputs->len; i-- > 0;)
     {
       const InfJobInput *input = spec->inputs->pdata[i];
@@ -69,6 +67,25 @@ inf_held_spec_omit_missing (InfJobSpec *spec)
       if (is_missing (input->path))
         g_ptr_array_remove_index (spec->inputs, i);
     }
+}
+
+/* Returns whether a program, or the files or lines of the tasks, don't exist yet. Blocks. */
+gboolean
+inf_held_spec_lacks_essentials (const InfJobSpec *spec)
+{
+  g_autoptr (InfJobSpec) existing = inf_held_spec_dup_existing (spec);
+
+  return !g_str_equal (existing->program, spec->program)
+         || existing->commands->len != spec->commands->len
+         || inf_job_spec_is_array (existing) != inf_job_spec_is_array (spec);
+}
+
+/* Removes the programs, inputs and tasks that an earlier job may still create. Blocks. */
+void
+inf_held_spec_omit_missing (InfJobSpec *spec)
+{
+  omit_missing_programs (spec);
+  inf_held_spec_omit_missing_inputs (spec);
   if (!inf_held_spec_lists_tasks_later (spec))
     return;
   g_autoptr (GPtrArray) values = inf_array_list_values (spec, NULL);

@@ -102,7 +102,8 @@ gboolean inf_job_snapshot_copy_large_files (const InfJobSnapshot *snapshot,
                                             const InfJobContext *context, InfStorePins *pins,
                                             InfCopy *copy, GError **error);
 
-gboolean inf_job_snapshot_detach (InfJobSnapshot *snapshot, const char *content_dir, GError **error);
+gboolean inf_job_snapshot_detach (InfJobSnapshot *snapshot, const char *content_dir,
+                                  GError **error);
 
 GBytes *inf_job_snapshot_encode (const InfJobSnapshot *snapshot);
 InfJobSnapshot *inf_job_snapshot_decode (GBytes *bytes, GError **error);

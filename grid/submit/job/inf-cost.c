@@ -159,6 +159,13 @@ inf_job_get_budget_ucredits (const InfJob *job)
   return job->max_cost_ucredits - MIN (owed_ucredits, job->max_cost_ucredits);
 }
 
+/* Returns what the ended runs have left of the maximum cost. */
+guint64
+inf_job_get_unspent_ucredits (const InfJob *job)
+{
+  return job->max_cost_ucredits - MIN (sum_owed (job->past_hosts), job->max_cost_ucredits);
+}
+
 /* Returns the cost of the hosts until the time limit. */
 guint64
 inf_run_get_max_cost_ucredits (const InfRun *run)

@@ -335,3 +335,19 @@ inf_job_note_adopted (InfJob *job, const guint8 lease_id[INF_LEASE_ID_SIZE_BYTES
   g_byte_array_append (ids, lease_id, INF_LEASE_ID_SIZE_BYTES);
   job->adopted_leases = g_byte_array_free_to_bytes (ids);
 }
+
+/* Keeps a cancelled job from delivering what it has produced without this node's knowledge. */
+void
+inf_job_note_salvaged (InfJob *job)
+{
+  job->is_salvaged = TRUE;
+}
+
+/* Lets a new job start where another node has left it. */
+void
+inf_job_continue (InfJob *job, guint attempt, guint n_failures, gint64 kept_us)
+{
+  job->attempt = attempt;
+  job->retries.n_failures = n_failures;
+  job->kept_us = MIN (kept_us, (gint64)job->spec->time_limit_us);
+}

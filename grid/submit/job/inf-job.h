@@ -183,6 +183,8 @@ gboolean inf_job_needs_stdin (const InfJob *job);
 void inf_job_set_uses_mpi (InfJob *job, gboolean uses_mpi);
 void inf_job_shift_times (InfJob *job, gint64 jump_us);
 gboolean inf_job_has_adopted (const InfJob *job, const guint8 lease_id[INF_LEASE_ID_SIZE_BYTES]);
+void inf_job_continue (InfJob *job, guint attempt, guint n_failures, gint64 kept_us);
+void inf_job_note_salvaged (InfJob *job);
 void inf_job_note_adopted (InfJob *job, const guint8 lease_id[INF_LEASE_ID_SIZE_BYTES]);
 gboolean inf_job_can_extend (const InfJob *job);
 gboolean inf_job_is_near_time_limit (const InfJob *job);
@@ -194,6 +196,7 @@ guint64 inf_job_get_mean_rate_ucredits (const InfJob *job, const InfJobHost *hos
 guint64 inf_job_spec_quote (const InfJobSpec *spec, guint64 rate_ucredits, gint64 time_us);
 void inf_job_renew_quote (InfJob *job, guint64 quote_ucredits);
 guint64 inf_job_get_budget_ucredits (const InfJob *job);
+guint64 inf_job_get_unspent_ucredits (const InfJob *job);
 gboolean inf_job_pauses_for_credits (const InfJob *job);
 void inf_job_add_cost (InfJob *job, const InfJobHost *host);
 

@@ -3,6 +3,7 @@
 #include "discovery/identity/inf-owned-id.h"
 #include "grid/lease/inf-checkpoint.h"
 #include "grid/lease/inf-lease-ticket.h"
+#include "grid/lease/inf-price.h"
 #include "grid/submit/job/inf-run-private.h"
 
 #include <string.h>
@@ -55,6 +56,7 @@ static const InfField run_fields[] = {
   { "inputs", INF_RECORD (InfSharedRun, inputs, inf_object_type) },
   { "saved", INF_RECORD (InfSharedRun, saved, inf_object_type) },
   { "first-attempt", INF_UINT32 (InfSharedRun, first_attempt) },
+  { "task-values", INF_FIXED_BYTES (InfSharedRun, task_values) },
   { "ended", INF_BOOLEAN (InfSharedRun, has_ended) },
   { "checkpoint", INF_BYTES (InfSharedRun, checkpoint), .max = INF_CHECKPOINT_MAX_SIZE_BYTES,
     .flags = INF_FIELD_NULLABLE },
@@ -166,7 +168,8 @@ inf_shared_run_make_host (const InfSharedRun *self, guint index, InfMembership *
   return host;
 }
 
-/* Returns: (transfer full) (nullable): the batch, unless its tasks are not distinct ones of @array */
+/* Returns: (transfer full) (nullable): the batch, unless its tasks are not distinct ones of @array
+ */
 static InfRun *
 new_batch (const InfSharedRun *self, const InfJob *array, const InfPeerId *own_id)
 {
@@ -187,7 +190,8 @@ new_batch (const InfSharedRun *self, const InfJob *array, const InfPeerId *own_i
     }
   /* The id names files on this node, so another node must not choose it. */
   inf_owned_id_generate (own_id, id);
-  InfRun *run = inf_run_new_batch (id, array, array->tasks.n_batches + 1, positions, self->limit_us);
+  InfRun *run
+      = inf_run_new_batch (id, array, array->tasks.n_batches + 1, positions, self->limit_us);
   run->batch.n_allowed = self->n_allowed;
   return run;
 }

@@ -21,9 +21,11 @@ typedef struct
  * InfSharedRun:
  * @leases: (element-type InfSharedLease): starting with that of the first host
  * @positions: (nullable): as in #InfJobBatch, like @n_allowed and @n_prior
- * @inputs: the stored #InfFileList that the run has started with; all zero for that of its job
+ * @inputs: the stored #InfFileList that the run has started with, or all zero. In a standby's, the
+ *   files that come from other runs have a write mode
  * @saved: the stored list of the outputs of the first @n_prior tasks, or all zero
  * @first_attempt: as in the #InfJobSnapshot of its job
+ * @task_values: the hash of the array's files or lines, or all zero
  * @has_ended: whether the sender, a standby, keeps its leases
  * @checkpoint: (nullable): the signed checkpoint that the sender keeps
  *
@@ -43,13 +45,15 @@ typedef struct
   InfObject inputs;
   InfObject saved;
   guint first_attempt;
+  InfObjectId task_values;
   gboolean has_ended;
   GBytes *checkpoint;
 } InfSharedRun;
 
 extern const InfRecordType inf_shared_run_type;
 
-InfSharedRun *inf_shared_run_new (const InfRun *run, const InfKeypair *own, const InfPeerId *reader);
+InfSharedRun *inf_shared_run_new (const InfRun *run, const InfKeypair *own,
+                                  const InfPeerId *reader);
 const InfLeaseTerms *inf_shared_run_get_terms (const InfSharedRun *self, guint index);
 gboolean inf_shared_run_is (const InfSharedRun *self, const InfRun *run);
 gboolean inf_shared_run_is_paid_by (const InfSharedRun *self, const InfPeerId *payer);

@@ -81,7 +81,8 @@ planned_host (InfJobLeaser *self, const InfPeerId *id)
   return NULL;
 }
 
-/* Returns: (transfer full) (nullable): the id under which the ledger lists all of a guest's leases */
+/* Returns: (transfer full) (nullable): the id under which the ledger lists all of a guest's leases
+ */
 static char *
 dup_guest_id (const InfJobContext *context)
 {
@@ -335,7 +336,8 @@ close_one (InfJobLeaser *self, const InfJobHost *host)
   else if (has_lease_id (host))
     inf_lease_client_release (self->driver->context, &host->peer_id, host->lease_id);
   else
-    inf_lease_client_release_unknown (self->driver->context, &host->peer_id, self->driver->run->public_id);
+    inf_lease_client_release_unknown (self->driver->context, &host->peer_id,
+                                      self->driver->run->public_id);
   inf_run_driver_reply_later (self->driver, INF_JOB_EVENT_SETTLED, &host->peer_id, NULL);
 }
 

@@ -29,6 +29,12 @@ read_bill (InfLeaseClient *self, InfBill *ret_bill)
 static guint64
 decide_amount (InfLeaseClient *self, const InfBill *bill)
 {
+  const InfPublicKey *payer = &inf_lease_get_terms (self->lease)->submitter;
+
+  /* A salvaged job has counted its own lease before. */
+  if (self->is_foreign
+      && inf_public_key_equal (payer, inf_keypair_get_public_key (self->context->keypair)))
+    return 0;
   /* The job only shows what the other node pays. */
   if (self->is_foreign)
     return bill ? bill->amount_ucredits : inf_lease_client_get_spent_ucredits (self);

@@ -126,8 +126,8 @@ finish_files (gpointer data, InfCopy *copy, GError **error)
   collect->synced = inf_tree_download_steal_pins (collect->download);
   /* A peer must send every object that it could not download, even if this node has it. */
   inf_store_pins_grant (collect->synced, &collect->host_id);
-  if (!inf_rebase_outputs (collect->rebases, collect->wanted->files, collect->store, collect->synced,
-                           error))
+  if (!inf_rebase_outputs (collect->rebases, collect->wanted->files, collect->store,
+                           collect->synced, error))
     return FALSE;
   return !collect->must_sync || inf_store_pins_sync (collect->synced, error);
 }

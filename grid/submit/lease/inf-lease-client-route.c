@@ -1,6 +1,7 @@
 #include "grid/submit/lease/inf-lease-client-private.h"
 
 #include "grid/lease/inf-kept-lease.h"
+#include "grid/lease/inf-lease-protocol.h"
 #include "grid/lease/inf-lease-ticket.h"
 
 /* Decides where a call about a lease goes:
@@ -49,6 +50,20 @@ inf_lease_client_get_source_id (InfLeaseClient *client)
   return client->is_kept ? &client->keeper : &client->host_id;
 }
 
+/* A host repeats to a standby that it has given up the run. That is no fault of the host. */
+static void
+forget_own_cause (const InfRpcMethod *method, gpointer reply)
+{
+  InfCause **cause = NULL;
+
+  if (method == &inf_method_lease_follow)
+    cause = &((InfLeaseFollowed *)reply)->cause;
+  else if (method == &inf_method_lease_stop)
+    cause = &((InfLeaseStopped *)reply)->cause;
+  if (cause && inf_cause_is (*cause, INF_CAUSE_STANDBY_ENDED))
+    g_clear_pointer (cause, inf_record_unref);
+}
+
 static void send_call (GTask *task);
 
 static void
@@ -72,6 +87,8 @@ on_replied (GObject *source, GAsyncResult *result, gpointer user_data)
   if (inf_rpc_call_finish (result, &reply, &error))
     {
       g_signal_emit_by_name (self, "replied", call->method, call->request, reply);
+      if (inf_job_context_is_guest (self->context))
+        forget_own_cause (call->method, reply);
       g_task_return_pointer (task, reply, inf_record_unref);
       return;
     }
@@ -91,7 +108,8 @@ send_call (GTask *task)
 {
   InfLeaseClient *self = g_task_get_source_object (task);
   const Call *call = g_task_get_task_data (task);
-  const InfRpcMethod *method = self->is_kept ? inf_kept_lease_find_method (call->method) : call->method;
+  const InfRpcMethod *method
+      = self->is_kept ? inf_kept_lease_find_method (call->method) : call->method;
 
   if (!method)
     {

@@ -41,8 +41,8 @@ inf_lease_client_class_init (InfLeaseClientClass *klass)
                 G_TYPE_NONE, 1, G_TYPE_STRING);
   g_signal_new ("replied", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
                 G_TYPE_NONE, 3, G_TYPE_POINTER, G_TYPE_POINTER, G_TYPE_POINTER);
-  g_signal_new ("refuses-outputs", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
-                G_TYPE_BOOLEAN, 1, G_TYPE_POINTER);
+  g_signal_new ("refuses-outputs", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL,
+                NULL, G_TYPE_BOOLEAN, 1, G_TYPE_POINTER);
 }
 
 static void
@@ -208,7 +208,8 @@ poll_progress (gpointer user_data)
 
   if (!self->is_polling && !self->is_kept)
     inf_lease_client_rpc_async (self, &inf_method_lease_progress,
-                        inf_lease_client_get_lease_id (self), 0, NULL, on_polled, g_object_ref (self));
+                                inf_lease_client_get_lease_id (self), 0, NULL, on_polled,
+                                g_object_ref (self));
   self->is_polling = TRUE;
   return G_SOURCE_CONTINUE;
 }
@@ -487,7 +488,8 @@ inf_lease_client_send_status (InfLeaseClient *client, double progress, const cha
     return;
   client->is_sending_status = TRUE;
   memcpy (status.lease_id, inf_lease_client_get_lease_id (client), sizeof status.lease_id);
-  inf_lease_client_rpc_async (client, &inf_method_job_status, &status, 0, NULL, on_status_sent, g_object_ref (client));
+  inf_lease_client_rpc_async (client, &inf_method_job_status, &status, 0, NULL, on_status_sent,
+                              g_object_ref (client));
 }
 
 static void
@@ -534,7 +536,7 @@ inf_lease_client_stop_async (InfLeaseClient *client, const char *reason, gint64 
   inf_lease_client_stop_paying (client);
   memcpy (stop.lease_id, inf_lease_client_get_lease_id (client), sizeof stop.lease_id);
   inf_lease_client_rpc_async (client, &inf_method_lease_stop, &stop, extra_timeout_us / 1000, NULL,
-                                   on_stopped, g_task_new (client, NULL, callback, user_data));
+                              on_stopped, g_task_new (client, NULL, callback, user_data));
 }
 
 gboolean

@@ -99,9 +99,8 @@ gboolean inf_lease_client_has_caught_up (InfLeaseClient *client);
 gboolean inf_lease_client_is_contended (InfLeaseClient *client);
 
 void inf_lease_client_collect_async (InfLeaseClient *client, const InfRun *run,
-                                     GPtrArray *all_clients,
-                                     GCancellable *cancellable, GAsyncReadyCallback callback,
-                                     gpointer user_data);
+                                     GPtrArray *all_clients, GCancellable *cancellable,
+                                     GAsyncReadyCallback callback, gpointer user_data);
 InfFileList *inf_lease_client_collect_finish (InfLeaseClient *client, GAsyncResult *result,
                                               GError **error);
 

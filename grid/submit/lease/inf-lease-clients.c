@@ -29,8 +29,8 @@ inf_lease_clients_class_init (InfLeaseClientsClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_lease_clients_finalize;
   /* Gets each new #InfLeaseClient. */
-  g_signal_new ("added", INF_TYPE_LEASE_CLIENTS, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE,
-                1, INF_TYPE_LEASE_CLIENT);
+  g_signal_new ("added", INF_TYPE_LEASE_CLIENTS, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 1, INF_TYPE_LEASE_CLIENT);
 }
 
 static void

@@ -26,7 +26,7 @@ struct _InfLeaseClients
 InfLeaseClients *inf_lease_clients_new (InfRunDriver *driver);
 void inf_lease_clients_add (InfLeaseClients *self, InfLeaseClient *client);
 void inf_lease_clients_set_keeper (InfLeaseClients *self, const InfPeerId *keeper,
- GBytes *checkpoint);
+                                   GBytes *checkpoint);
 void inf_lease_clients_clear (InfLeaseClients *self);
 
 InfLeaseClient *inf_lease_clients_get_client (InfLeaseClients *self, const InfJobHost *host);

@@ -30,7 +30,8 @@ candidate_of (const InfJobPlanner *planner, const InfPeerInfo *info, gint64 now_
     .name = info->name,
     .is_self = is_own,
     .is_alive = info->state == INF_PEER_ALIVE || info->state == INF_PEER_SUSPECT,
-    .lacks_address = !info->is_self && !is_relayed && !inf_peer_info_has_usable_address (info, planner->self),
+    .lacks_address
+    = !info->is_self && !is_relayed && !inf_peer_info_has_usable_address (info, planner->self),
     .is_hosting = !is_principal && (info->hosting || (is_own && info->slots_withheld > 0)),
     .is_paused = info->is_reclaimed,
     .release_order = inf_protocols_compare (&info->protocols, INF_PROTOCOL_JOBS),
@@ -429,6 +430,18 @@ inf_job_planner_should_avoid_submitter (const InfJobContext *context, const InfJ
   inf_job_planner_init (&planner, context);
   InfPlanRequest request = inf_job_planner_make_request (&planner, spec, findings);
   return inf_plan_should_avoid_submitter (&request, planner.candidates, planner.n_candidates);
+}
+
+/* Returns whether this node hosts jobs, and the others could not run @spec even if they were idle. */
+gboolean
+inf_job_planner_needs_submitter (const InfJobContext *context, const InfJobSpec *spec, const InfJobFindings *findings)
+{
+  g_auto (InfJobPlanner) planner = { 0 };
+
+  inf_job_planner_init (&planner, context);
+  InfPlanRequest request = inf_job_planner_make_request (&planner, spec, findings);
+  request.is_prepaid = TRUE;
+  return planner.self->slots_total > 0 && !inf_plan_should_avoid_submitter (&request, planner.candidates, planner.n_candidates);
 }
 
 /**

@@ -42,8 +42,9 @@ describe_hosts (const InfJob *job, InfResultManifest *manifest)
     }
 }
 
-static InfResultManifest *
-describe_job (const InfJob *job)
+/* Returns: (transfer full): the manifest of @job, without its files */
+InfResultManifest *
+inf_merge_pass_describe_job (const InfJob *job)
 {
   const InfJobSpec *spec = job->spec;
   const InfJobFindings *findings = job->findings;
@@ -141,7 +142,7 @@ inf_merge_pass_new (InfResults *results, InfStore *store, const InfJob *job, GBy
   self->results = inf_results_ref (results);
   self->store = inf_store_ref (store);
   self->job = (InfMergeJob){
-    .manifest = describe_job (job),
+    .manifest = inf_merge_pass_describe_job (job),
     .spec = dup_spec (job),
     .findings = inf_job_findings_ref (job->findings),
     .exports_early = inf_job_is_array (job),

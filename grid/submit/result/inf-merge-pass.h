@@ -41,6 +41,7 @@ typedef struct
   char **missed_paths;   /* as in #InfRun */
 } InfMergePass;
 
+InfResultManifest *inf_merge_pass_describe_job (const InfJob *job);
 InfMergePass *inf_merge_pass_new (InfResults *results, InfStore *store, const InfJob *job,
                                   GBytes *snapshot, GPtrArray *changes, gboolean is_final);
 void inf_merge_pass_free (gpointer pass);

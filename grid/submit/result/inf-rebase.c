@@ -2,23 +2,11 @@
 
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
+#include "grid/lease/inf-stored-list.h"
 #include "grid/submit/job/inf-run.h"
 
 #include <errno.h>
 #include <string.h>
-
-/* Returns: (transfer full) (nullable): the content of @object */
-GBytes *
-inf_rebase_map (InfStore *store, const InfObject *object, GError **error)
-{
-  guint64 size_bytes;
-  inf_autofd int fd = inf_store_open_object (store, &object->id, &size_bytes, error);
-
-  if (fd < 0)
-    return NULL;
-  g_autoptr (GMappedFile) file = g_mapped_file_new_from_fd (fd, FALSE, error);
-  return file ? g_mapped_file_get_bytes (file) : NULL;
-}
 
 static gboolean
 write_bytes (int fd, GBytes *bytes)
@@ -26,22 +14,26 @@ write_bytes (int fd, GBytes *bytes)
   return inf_fd_write_all (fd, g_bytes_get_data (bytes, NULL), g_bytes_get_size (bytes));
 }
 
-/* Stores the content of @head followed by @tail, and adds that to @pins. */
+/* Stores the content of @head followed by @tails (of #GBytes), and adds that to @pins. */
 gboolean
-inf_rebase_join (InfStore *store, const InfObject *head, GBytes *tail, InfStorePins *pins,
+inf_rebase_join (InfStore *store, const InfObject *head, const GPtrArray *tails, InfStorePins *pins,
                  InfObject *ret_object, GError **error)
 {
-  g_autoptr (GBytes) start = inf_rebase_map (store, head, error);
+  g_autoptr (GBytes) start = inf_stored_bytes_get (store, head, error);
   InfObject joined;
+  guint64 size_bytes = head->size_bytes;
   char *path;
 
-  if (!start
-      || !inf_store_has_space (store, 0, head->size_bytes + g_bytes_get_size (tail), error))
+  for (guint i = 0; i < tails->len; i++)
+    size_bytes += g_bytes_get_size (tails->pdata[i]);
+  if (!start || !inf_store_has_space (store, 0, size_bytes, error))
     return FALSE;
   inf_autofd int fd = inf_store_create_temporary (store, &path, error);
   if (fd < 0)
     return FALSE;
-  gboolean is_stored = write_bytes (fd, start) && write_bytes (fd, tail);
+  gboolean is_stored = write_bytes (fd, start);
+  for (guint i = 0; is_stored && i < tails->len; i++)
+    is_stored = write_bytes (fd, tails->pdata[i]);
   if (is_stored)
     is_stored = inf_store_add_linked (store, fd, NULL, &joined.id, &joined.size_bytes, error);
   else
@@ -70,7 +62,7 @@ static gboolean
 rebase_output (const InfRebase *rebase, InfTreeEntry *output, InfStore *store, InfStorePins *pins,
                GError **error)
 {
-  g_autoptr (GBytes) content = inf_rebase_map (store, &output->object, error);
+  g_autoptr (GBytes) content = inf_stored_bytes_get (store, &output->object, error);
   gsize start_bytes = rebase->from.size_bytes;
 
   if (!content)
@@ -81,8 +73,10 @@ rebase_output (const InfRebase *rebase, InfTreeEntry *output, InfStore *store, I
     {
       g_autoptr (GBytes) added
           = g_bytes_new_from_bytes (content, start_bytes, g_bytes_get_size (content) - start_bytes);
+      g_autoptr (GPtrArray) tails = g_ptr_array_new ();
 
-      return inf_rebase_join (store, &rebase->to, added, pins, &output->object, error);
+      g_ptr_array_add (tails, added);
+      return inf_rebase_join (store, &rebase->to, tails, pins, &output->object, error);
     }
   if (!rebase->has_more_lines)
     return TRUE;

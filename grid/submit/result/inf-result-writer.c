@@ -21,7 +21,7 @@ struct _InfResultWriter
   InfStore *store;
   InfJobStore *job_store;
   char *state_dir;
-  InfJobPins *pins;   /* NULL for a guest, which has @sink instead of the results */
+  InfJobPins *pins; /* NULL for a guest, which has @sink instead of the results */
   InfOutputSink sink;
   GHashTable *outputs; /* job id → JobOutputs, from the job's first merge until it is saved */
 };

@@ -24,7 +24,8 @@ typedef struct
 
 InfResultWriter *inf_result_writer_new (InfResults *results, InfStore *store,
                                         InfJobStore *job_store, const char *state_dir);
-InfResultWriter *inf_result_writer_new_for_guest (InfJobStore *job_store, const InfOutputSink *sink);
+InfResultWriter *inf_result_writer_new_for_guest (InfJobStore *job_store,
+                                                  const InfOutputSink *sink);
 void inf_result_writer_free (InfResultWriter *writer);
 
 void inf_result_writer_set_inputs (InfResultWriter *writer, const char *id, InfStorePins *pins);

@@ -182,6 +182,9 @@ prepare (Extension *extension, GError **error)
 
   extension->run = inf_record_ref (run);
   extension->clients = g_ptr_array_new_with_free_func (g_object_unref);
+  if (run->is_foreign)
+    return inf_error_set (error, INF_ERROR_REFUSED,
+                          "this attempt was started by your standby, so its time limit is fixed");
   for (guint i = 0; i < run->hosts->len; i++)
     {
       const InfJobHost *host = run->hosts->pdata[i];

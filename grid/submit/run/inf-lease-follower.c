@@ -140,8 +140,8 @@ ask (InfLeaseFollower *self)
   memcpy (request.lease_id,
           inf_lease_get_terms (inf_lease_client_get_lease (self->client))->lease_id,
           sizeof request.lease_id);
-  inf_lease_client_rpc_async (self->client, &inf_method_lease_follow, &request, 0, self->cancellable, on_followed,
-                      g_object_ref (self));
+  inf_lease_client_rpc_async (self->client, &inf_method_lease_follow, &request, 0,
+                              self->cancellable, on_followed, g_object_ref (self));
 }
 
 static gboolean

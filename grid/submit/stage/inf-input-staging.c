@@ -70,18 +70,6 @@ on_upload_failed (InfTreeUpload *upload, const GError *error, InfInputStaging *s
     inf_run_driver_reply (self->driver, INF_JOB_EVENT_STAGE_FAILED, NULL, error);
 }
 
-static void
-on_served (GObject *source, GAsyncResult *result, gpointer call)
-{
-  g_autoptr (GError) error = NULL;
-  InfObject object;
-
-  if (inf_tree_upload_serve_finish (result, &object, &error))
-    inf_rpc_return (call, &object);
-  else
-    inf_rpc_return_error (call, error);
-}
-
 /**
  * inf_input_staging_serve_pack:
  * @self: (nullable): the staging of the job that @request names
@@ -96,7 +84,7 @@ inf_input_staging_serve_pack (InfInputStaging *self, InfRpcCall *call,
   if (self)
     upload = request->kind == INF_PACK_INPUTS ? self->input_upload : self->software_upload;
   if (upload)
-    inf_tree_upload_serve_async (upload, inf_rpc_get_peer_id (call), request, on_served, call);
+    inf_tree_upload_serve (upload, call);
   else
     inf_rpc_return_new_error (call, INF_ERROR_NOT_FOUND, "the job is not sending its files");
 }

@@ -377,3 +377,23 @@ inf_tree_upload_serve_finish (GAsyncResult *result, InfObject *ret_reply, GError
     *ret_reply = *reply;
   return reply != NULL;
 }
+
+static void
+on_served (GObject *source, GAsyncResult *result, gpointer call)
+{
+  g_autoptr (GError) error = NULL;
+  InfObject object;
+
+  if (inf_tree_upload_serve_finish (result, &object, &error))
+    inf_rpc_return (call, &object);
+  else
+    inf_rpc_return_error (call, error);
+}
+
+/* @call: (transfer full): a `job.pack` call from any peer */
+void
+inf_tree_upload_serve (InfTreeUpload *upload, InfRpcCall *call)
+{
+  inf_tree_upload_serve_async (upload, inf_rpc_get_peer_id (call), inf_rpc_get_request (call),
+                               on_served, call);
+}

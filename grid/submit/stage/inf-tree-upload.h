@@ -28,3 +28,4 @@ void inf_tree_upload_serve_async (InfTreeUpload *upload, const InfPeerId *host,
                                   const InfPackRequest *request, GAsyncReadyCallback callback,
                                   gpointer user_data);
 gboolean inf_tree_upload_serve_finish (GAsyncResult *result, InfObject *ret_reply, GError **error);
+void inf_tree_upload_serve (InfTreeUpload *upload, InfRpcCall *call);

@@ -195,6 +195,18 @@ inf_task_table_find (const InfTaskTable *table, guint index, guint *ret_position
   return TRUE;
 }
 
+/* Returns all zero if the tasks are only numbers. */
+InfObjectId
+inf_task_table_hash_values (const InfTaskTable *table)
+{
+  GBytes *values = table->value_bytes;
+  InfObjectId id = { 0 };
+
+  if (values)
+    inf_sha256_of_data (g_bytes_get_data (values, NULL), g_bytes_get_size (values), id.bytes);
+  return id;
+}
+
 /* Returns whether the task still needs a result. */
 gboolean
 inf_task_table_is_pending (const InfTaskTable *table, guint position)

@@ -71,6 +71,7 @@ void inf_task_table_free (InfTaskTable *table);
 guint inf_task_table_get_index (const InfTaskTable *table, guint position);
 gboolean inf_task_table_find (const InfTaskTable *table, guint index, guint *ret_position,
                               GError **error);
+InfObjectId inf_task_table_hash_values (const InfTaskTable *table);
 gboolean inf_task_table_is_pending (const InfTaskTable *table, guint position);
 gboolean inf_task_table_commit (InfTaskTable *table, GArray *rows, InfJobCommit *outputs,
                                 GError **error);

@@ -1,3 +1,4 @@
+#include "libinfinity/views/inf-standby-view.h"
 #include "libinfinity/views/host/inf-settings.h"
 
 #include "common/inf-base32.h"
@@ -390,7 +391,7 @@ static const InfField fields[] = {
   { "hold-jobs", INF_BOOLEAN (InfSettings, stands_by), .initial = TRUE, .key = "host/hold-jobs",
     .option = "hold-jobs", .placeholder = "yes|no", .label = "Hold others' jobs",
     .help = "Be a standby: hold other nodes' jobs, and run them while those nodes are away" },
-  { "standby", INF_CHARS (InfSettings, standby), .initial_text = INF_SETTINGS_STANDBY_AUTO,
+  { "standby", INF_CHARS (InfSettings, standby), .initial_text = INF_STANDBY_AUTO,
     .key = "node/standby", .option = "standby", .placeholder = "auto|none|NAME", .label = "Standby",
     .help = "Let this host run your jobs while your node is away; it gets their files" },
 

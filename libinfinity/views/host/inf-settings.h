@@ -13,10 +13,6 @@
 /* The value of InfOwnerRules.snoozed_until_unix_us for a pause without an end time. */
 #define INF_OWNER_SNOOZED_UNTIL_RESUMED G_MAXINT64
 
-/* The values of InfSettings.standby that don't name a node. */
-#define INF_SETTINGS_STANDBY_AUTO "auto"
-#define INF_SETTINGS_STANDBY_NONE "none"
-
 /* The time between SIGTERM and the forced stop when the owner reclaims the machine. */
 #define INF_HOST_POLICY_MIN_NOTICE_S 5
 #define INF_HOST_POLICY_NOTICE_S 30

@@ -39,7 +39,7 @@ test_no_file_gives_the_defaults (Fixture *fixture, gconstpointer data)
   g_assert_true (settings.hosting);
   g_assert_true (settings.rules.mains_only && settings.inhibits_suspend);
   g_assert_true (settings.stands_by);
-  g_assert_cmpstr (settings.standby, ==, INF_SETTINGS_STANDBY_AUTO);
+  g_assert_cmpstr (settings.standby, ==, INF_STANDBY_AUTO);
   g_assert_cmpuint (settings.slots, ==, 0);
   g_assert_cmpuint (settings.price_ucredits, ==, 1000000);
   g_assert_cmpstr (settings.offers, ==, "");

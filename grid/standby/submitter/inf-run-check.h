@@ -1,0 +1,30 @@
+#pragma once
+
+#include "grid/standby/inf-job-copy.h"
+#include "grid/submit/inf-job-queue.h"
+
+/**
+ * InfRunCheck:
+ * @counts: whether the run has had inputs that the job could have had with this node online
+ * @snapshot: this node's, with the files in which the run's differ
+ * @is_changed: whether there are any
+ * @pins: keeps those in the store
+ * @rebases: (element-type InfRebase)
+ * @older: (element-type utf8): the job paths that the user has changed since the run's copy
+ *
+ * Compares the inputs of a standby's run with those that this node has for the job.
+ */
+typedef struct
+{
+  bool counts;
+  InfJobSnapshot *snapshot;
+  bool is_changed;
+  InfStorePins *pins;
+  GPtrArray *rebases;
+  GPtrArray *older;
+} InfRunCheck;
+
+void inf_run_check_async (InfJobQueue *queue, InfJob *job, const InfSharedRun *run,
+                          const InfPeerId *standby, GCancellable *cancellable,
+                          GAsyncReadyCallback callback, gpointer user_data);
+const InfRunCheck *inf_run_check_finish (GAsyncResult *result, GError **error);
