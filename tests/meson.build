@@ -7,6 +7,7 @@ test_env = environment({
   'G_TEST_BUILDDIR': meson.current_build_dir(),
   'INFINITY_TEST_ROOT': meson.project_build_root(),
   'INFINITY_NORMAL_PRIORITY': '1',
+  'INFINITY_NO_STANDBY': '1',
   'INFINITY_LOAD': '/dev/null',
   'INFINITY_PROCESSOR': '500,1024,3',
   'G_SLICE': 'always-malloc', # GLib's own allocator would hide errors from AddressSanitizer

@@ -273,7 +273,9 @@ get_standby_choice (InfSession *self)
 {
   const char *setting = self->parts.settings->standby;
 
-  return g_str_equal (setting, INF_STANDBY_AUTO) && g_getenv ("INFINITY_NO_STANDBY") ? INF_STANDBY_NONE : setting;
+  return g_str_equal (setting, INF_STANDBY_AUTO) && g_getenv ("INFINITY_NO_STANDBY")
+             ? INF_STANDBY_NONE
+             : setting;
 }
 
 /**

@@ -42,8 +42,7 @@ check_standby (InfNode *node, GVariant *policy, GError **error)
   InfPeerId id;
 
   g_variant_lookup (policy, "standby", "&s", &name);
-  if (g_str_equal (name, INF_STANDBY_AUTO)
-      || g_str_equal (name, INF_STANDBY_NONE))
+  if (g_str_equal (name, INF_STANDBY_AUTO) || g_str_equal (name, INF_STANDBY_NONE))
     return TRUE;
   if (!inf_node_name_resolve (account->membership, name, &id, &reason))
     return inf_error_set (error, INF_ERROR_INVALID, "invalid standby: %s", reason->message);

@@ -20,6 +20,7 @@ static const InfRecordType lease_type = { "kept lease", INF_FIELDS (InfKeptLease
 static const InfField run_fields[] = {
   { "shared", INF_RECORD (InfKeptRun, shared, inf_shared_run_type) },
   { "leases", INF_LIST (InfKeptRun, leases, lease_type), .max = INF_JOB_SPEC_MAX_NODES },
+  { "id", INF_FIXED_BYTES (InfKeptRun, id) },
   { "number", INF_UINT32 (InfKeptRun, number) },
   { "savepoint", INF_BYTES (InfKeptRun, savepoint), .flags = INF_FIELD_NULLABLE },
   { "accepted", INF_BOOLEAN (InfKeptRun, is_accepted) },

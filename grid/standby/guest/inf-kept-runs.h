@@ -27,7 +27,7 @@ typedef struct
 /**
  * InfKeptRun:
  * @leases: (element-type InfKeptLease): one for each of @shared
- * @number: as in #InfRun
+ * @id: as in #InfRun, like @number
  * @savepoint: (nullable): the signed list of a batch's last committed savepoint
  * @is_accepted: whether the final outputs of a batch are committed
  * @is_given_up: whether this node has ended the run, instead of its program or its first host
@@ -39,6 +39,7 @@ typedef struct
 {
   InfSharedRun shared;
   GPtrArray *leases;
+  guint8 id[INF_JOB_ID_SIZE_BYTES];
   guint number;
   GBytes *savepoint;
   gboolean is_accepted;

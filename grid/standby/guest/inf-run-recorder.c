@@ -1,5 +1,6 @@
 #include "grid/standby/guest/inf-run-recorder.h"
 
+#include "common/inf-base32.h"
 #include "common/inf-blocking.h"
 #include "discovery/identity/inf-signed.h"
 #include "grid/lease/inf-lease-protocol.h"
@@ -233,6 +234,7 @@ begin (InfRunRecorder *self, InfRunDriver *driver)
   if (!shared)
     return NULL;
   InfKeptRun *kept = inf_kept_runs_add (self->runs, shared);
+  memcpy (kept->id, driver->run->id, sizeof kept->id);
   kept->number = driver->run->number;
   if (inf_run_is_batch (driver->run) && inf_array_has_values (driver->job->spec))
     hash_task_values (driver, &kept->shared.task_values);
@@ -489,9 +491,9 @@ find_for_commit (InfRunRecorder *self, const InfJobCommit *commit)
   for (guint i = self->runs->all->len; !self->is_stopped && i-- > 0;)
     {
       InfKeptRun *kept = self->runs->all->pdata[i];
+      g_autofree char *id = inf_base32_encode (kept->id, sizeof kept->id);
 
-      if (kept->number == commit->run_number
-          && memcmp (kept->shared.job_id, commit->job->id, sizeof kept->shared.job_id) == 0)
+      if (kept->number == commit->run_number && g_str_equal (id, commit->run_id))
         return kept;
     }
   return NULL;

@@ -373,8 +373,8 @@ on_checked (GObject *source, GAsyncResult *result, gpointer user_data)
     end (self, error);
   else if (!can_adopt (active))
     return;
-  else if (!check || !check->counts)
-    drop (item, error ? error->message : "it has had other inputs");
+  else if (!check)
+    drop (item, error->message);
   else
     adopt (item, active, check);
 }

@@ -1,5 +1,6 @@
 #include "grid/standby/submitter/inf-prepayment.h"
 
+#include "common/inf-base32.h"
 #include "grid/credits/inf-standby-lease.h"
 #include "grid/lease/inf-lease-control.h"
 
@@ -8,6 +9,7 @@
 /* A voucher cannot be lowered. When it has become much too large, a new lease replaces it, so that
  * the credits are free for the jobs that this node starts itself. */
 
+#define MAX_OPEN_LEASES 2 /* with one standby */
 #define MIN_CLOSE_DELAY_US (500 * G_TIME_SPAN_MILLISECOND)
 #define MAX_CLOSE_DELAY_US (30 * G_TIME_SPAN_SECOND)
 
@@ -19,6 +21,7 @@ inf_prepayment_finalize (GObject *object)
   InfPrepayment *self = INF_PREPAYMENT (object);
 
   g_clear_pointer (&self->lease, inf_lease_unref);
+  g_hash_table_unref (self->expected);
   inf_job_context_unref (self->context);
   G_OBJECT_CLASS (inf_prepayment_parent_class)->finalize (object);
 }
@@ -29,12 +32,15 @@ inf_prepayment_class_init (InfPrepaymentClass *klass)
   G_OBJECT_CLASS (klass)->finalize = inf_prepayment_finalize;
   g_signal_new ("lease-changed", INF_TYPE_PREPAYMENT, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
                 G_TYPE_BOOLEAN, 0);
+  g_signal_new ("overbilled", INF_TYPE_PREPAYMENT, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 1, G_TYPE_POINTER);
 }
 
 static void
 inf_prepayment_init (InfPrepayment *self)
 {
   self->believes_next = true;
+  self->expected = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
 }
 
 static bool
@@ -173,7 +179,7 @@ on_paid (GObject *source, GAsyncResult *result, gpointer user_data)
   bool may_repeat = inf_error_is_unreachable (error) || inf_error_is_cancelled (error)
                     || error->code == INF_ERROR_TIMED_OUT || error->code == INF_ERROR_BUSY;
   if (!may_repeat)
-    inf_prepayment_give_up (self);
+    inf_prepayment_give_up (self, !self->believes_next);
   g_task_return_error (task, error);
 }
 
@@ -190,7 +196,7 @@ send_voucher (InfPrepayment *self, GTask *task, guint64 wanted_ucredits)
 
   if (!voucher)
     {
-      inf_prepayment_give_up (self);
+      inf_prepayment_give_up (self, !self->believes_next);
       g_task_return_error (task, error);
       g_object_unref (task);
       return;
@@ -240,8 +246,9 @@ on_leased (GObject *source, GAsyncResult *result, gpointer user_data)
     }
   guint64 wanted_ucredits = get_wanted_ucredits (self, payment->cost_ucredits);
   guint64 reserved_ucredits = self->reserved_ucredits;
-  inf_prepayment_give_up (self);
+  inf_prepayment_give_up (self, !self->believes_next);
   self->lease = lease;
+  self->believes_next = false;
   self->used_ucredits = self->reserved_ucredits = reserved_ucredits;
   self->signed_ucredits = reserved_ucredits;
   g_signal_emit_by_name (self, "lease-changed", &is_saved);
@@ -249,6 +256,18 @@ on_leased (GObject *source, GAsyncResult *result, gpointer user_data)
     send_voucher (self, g_steal_pointer (&task), wanted_ucredits);
   else
     g_task_return_new_error (task, INF_ERROR, INF_ERROR_FAILED, "cannot save the standby lease");
+}
+
+/* A standby that never sends its bills must not collect one voucher after another. */
+static bool
+has_unbilled_leases (InfPrepayment *self, const InfPeerId *standby)
+{
+  g_autoptr (GPtrArray) escrows = list_escrows (self);
+  guint n_leases = 0;
+
+  for (guint i = 0; i < escrows->len; i++)
+    n_leases += inf_peer_id_equal (&((InfLedgerEscrow *)escrows->pdata[i])->host, standby);
+  return n_leases >= MAX_OPEN_LEASES;
 }
 
 /* Gets a lease from @standby if that is necessary, and sends a voucher. */
@@ -261,7 +280,12 @@ inf_prepayment_pay_async (InfPrepayment *self, const InfPeerId *standby, guint64
   const Payment payment = { *standby, cost_ucredits };
 
   g_task_set_task_data (task, g_memdup2 (&payment, sizeof payment), g_free);
-  if (needs_new_lease (self, cost_ucredits))
+  if (needs_new_lease (self, cost_ucredits) && has_unbilled_leases (self, standby))
+    {
+      g_task_return_new_error (task, INF_ERROR, INF_ERROR_BUSY, "it has not sent its last bills");
+      g_object_unref (task);
+    }
+  else if (needs_new_lease (self, cost_ucredits))
     inf_rpc_call_async (self->context->links, standby, &inf_method_standby_lease, NULL, cancellable,
                         on_leased, task);
   else
@@ -274,10 +298,16 @@ inf_prepayment_pay_finish (GAsyncResult *result, GError **error)
   return g_task_propagate_pointer (G_TASK (result), error);
 }
 
-/* Makes the current lease a former one. */
+/* Makes the current lease a former one.
+ * @is_status_current: whether the standby cannot have spent more than it has reported */
 void
-inf_prepayment_give_up (InfPrepayment *self)
+inf_prepayment_give_up (InfPrepayment *self, bool is_status_current)
 {
+  if (self->lease && is_status_current)
+    g_hash_table_insert (
+        self->expected,
+        inf_base32_encode (inf_lease_get_terms (self->lease)->lease_id, INF_LEASE_ID_SIZE_BYTES),
+        g_memdup2 (&self->used_ucredits, sizeof self->used_ucredits));
   self->has_former_leases |= self->lease != NULL;
   g_clear_pointer (&self->lease, inf_lease_unref);
   self->signed_ucredits = self->used_ucredits = self->reserved_ucredits = 0;
@@ -290,6 +320,7 @@ typedef struct
 {
   InfPrepayment *prepayment;
   InfLeaseRef lease;
+  InfPeerId standby;
   guint64 signed_ucredits;
 } Closing;
 
@@ -309,6 +340,11 @@ on_closed (GObject *source, GAsyncResult *result, gpointer user_data)
                             + MIN (MIN_CLOSE_DELAY_US << self->n_failures, MAX_CLOSE_DELAY_US);
       return;
     }
+  g_autofree char *id = inf_base32_encode (closing->lease.lease_id, INF_LEASE_ID_SIZE_BYTES);
+  const guint64 *expected_ucredits = g_hash_table_lookup (self->expected, id);
+  if (expected_ucredits && bill->amount_ucredits > *expected_ucredits)
+    g_signal_emit_by_name (self, "overbilled", &closing->standby);
+  g_hash_table_remove (self->expected, id);
   /* If the standby claims more later, its published record corrects the ledger. */
   if (inf_ledger_settle_paid (ledger, closing->lease.lease_id,
                               MIN (bill->amount_ucredits, closing->signed_ucredits),
@@ -324,7 +360,8 @@ close_lease (InfPrepayment *self, const InfLedgerEscrow *held)
   if (!info || info->state != INF_PEER_ALIVE)
     return;
   Closing *closing = g_new (Closing, 1);
-  *closing = (Closing){ g_object_ref (self), .signed_ucredits = held->signed_ucredits };
+  *closing = (Closing){ g_object_ref (self), .standby = held->host,
+                        .signed_ucredits = held->signed_ucredits };
   memcpy (closing->lease.lease_id, held->lease_id, sizeof held->lease_id);
   self->n_closing++;
   inf_rpc_call_async (self->context->links, &held->host, &inf_method_standby_close, &closing->lease,

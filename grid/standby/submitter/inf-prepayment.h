@@ -15,6 +15,7 @@ G_DECLARE_FINAL_TYPE (InfPrepayment, inf_prepayment, INF, PREPAYMENT, GObject)
  *
  * Signals:
  * `lease-changed`: returns whether @lease is saved, so that it may get a voucher
+ * `overbilled` (const InfPeerId *standby): it has billed more than it had reported
  */
 struct _InfPrepayment
 {
@@ -30,6 +31,7 @@ struct _InfPrepayment
   guint64 reserved_ucredits; /* the part that moves to the next lease */
   bool believes_next;
   bool has_former_leases;
+  GHashTable *expected; /* the id of a former lease → the most that it can have cost */
   guint n_closing;
   guint n_failures;
   gint64 next_close_us;
@@ -45,5 +47,5 @@ void inf_prepayment_pay_async (InfPrepayment *self, const InfPeerId *standby, gu
                                gpointer user_data);
 InfStandbyStatus *inf_prepayment_pay_finish (GAsyncResult *result, GError **error);
 
-void inf_prepayment_give_up (InfPrepayment *self);
+void inf_prepayment_give_up (InfPrepayment *self, bool is_status_current);
 bool inf_prepayment_close_former (InfPrepayment *self);

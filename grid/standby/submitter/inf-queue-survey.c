@@ -148,7 +148,8 @@ fits_only_here (InfQueueSurvey *self, InfSurveyedJob *surveyed)
   if (now_us - surveyed->planned_us > REPLAN_US)
     {
       surveyed->planned_us = now_us;
-      surveyed->fits_only_here = inf_job_planner_needs_submitter (inf_job_queue_get_context (self->queue), job->spec, job->findings);
+      surveyed->fits_only_here = inf_job_planner_needs_submitter (
+          inf_job_queue_get_context (self->queue), job->spec, job->findings);
     }
   return surveyed->fits_only_here;
 }

@@ -1,6 +1,7 @@
 #include "grid/standby/submitter/inf-run-check.h"
 
 #include "common/inf-fd.h"
+#include "common/inf-sanitize.h"
 #include "grid/lease/inf-stored-list.h"
 #include "grid/lease/inf-tree-download.h"
 #include "grid/submit/array/inf-array-inputs.h"
@@ -25,6 +26,7 @@
  * The standby must send every file that differs. So a hash in its list cannot make this node give
  * one of its own files to a later attempt. */
 
+#define MAX_NAME_BYTES 200
 #define MAX_COMPARED_BYTES ((guint64)1 << 30)
 
 typedef struct
@@ -281,6 +283,14 @@ load_results (Check *self)
 }
 
 static gboolean
+refuse (const char *path, GError **error)
+{
+  g_autofree char *name = inf_sanitize_line (path, -1, MAX_NAME_BYTES);
+
+  return inf_error_set (error, INF_ERROR_EXPIRED, "it has had another version of '%s'", name);
+}
+
+static gboolean
 judge (gpointer data, InfCopy *copy, GError **error)
 {
   Check *self = data;
@@ -289,29 +299,29 @@ judge (gpointer data, InfCopy *copy, GError **error)
   const InfTreeEntry *program = inf_tree_lookup (self->inputs->files, snapshot->program_path);
   g_autoptr (InfFileList) delta = inf_file_list_new ();
 
-  /* The user has retried the job with other files. */
   if (snapshot->first_attempt != self->first_attempt)
-    return TRUE;
+    return inf_error_set (error, INF_ERROR_EXPIRED, "it is from before a retry");
   bool has_other_program = program && self->is_dependent
                            && !inf_object_equal (&program->object, snapshot->programs->pdata[0]);
   if (self->paths->len > 0 || has_other_program)
     load_results (self);
   for (guint i = 0; i < self->paths->len; i++)
     if (!reconcile (self, self->paths->pdata[i], delta))
-      return TRUE;
+      return refuse (self->paths->pdata[i], error);
   if (has_other_program)
     {
       g_autoptr (GArray) rebuilt = read_outputs (self, program->path);
 
       if (rebuilt)
-        return TRUE;
+        return refuse (program->path, error);
       g_ptr_array_add (results->older, g_strdup (program->path));
     }
 
   results->is_changed = delta->files->len > 0 || delta->removed->len > 0;
   if (results->is_changed)
     inf_job_snapshot_add_outputs (snapshot, delta);
-  results->counts = snapshot->files->files->len <= INF_FILE_LIST_MAX_FILES;
+  if (snapshot->files->files->len > INF_FILE_LIST_MAX_FILES)
+    return inf_error_set (error, INF_ERROR_TOO_LARGE, "it has had too many files");
   results->pins = inf_tree_download_steal_pins (self->download);
   return !results->is_changed || inf_store_pins_sync (results->pins, error);
 }

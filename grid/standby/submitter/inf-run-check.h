@@ -5,18 +5,17 @@
 
 /**
  * InfRunCheck:
- * @counts: whether the run has had inputs that the job could have had with this node online
  * @snapshot: this node's, with the files in which the run's differ
  * @is_changed: whether there are any
  * @pins: keeps those in the store
  * @rebases: (element-type InfRebase)
  * @older: (element-type utf8): the job paths that the user has changed since the run's copy
  *
- * Compares the inputs of a standby's run with those that this node has for the job.
+ * Compares the inputs of a standby's run with those that this node has for the job. That fails
+ * unless the job could have had the same with this node online.
  */
 typedef struct
 {
-  bool counts;
   InfJobSnapshot *snapshot;
   bool is_changed;
   InfStorePins *pins;

@@ -313,6 +313,8 @@ stop_handback (InfStandbyClient *self)
 static void
 forget_standby (InfStandbyClient *self)
 {
+  bool is_status_current = self->contact && inf_standby_contact_is_recent (self->contact);
+
   stop_handback (self);
   if (self->contact)
     {
@@ -320,7 +322,7 @@ forget_standby (InfStandbyClient *self)
       g_signal_handlers_disconnect_by_data (self->contact, self);
     }
   g_clear_object (&self->contact);
-  inf_prepayment_give_up (self->prepayment);
+  inf_prepayment_give_up (self->prepayment, is_status_current);
   inf_queue_copier_forget (self->copier);
   g_hash_table_remove_all (self->job_ids);
   self->confirmed = (InfObject){ 0 };
@@ -409,6 +411,16 @@ on_paid (GObject *source, GAsyncResult *result, gpointer user_data)
   if (status && self->contact)
     inf_standby_contact_note_status (self->contact, status);
   end_step (self, error);
+}
+
+static void
+on_overbilled (InfPrepayment *prepayment, const InfPeerId *standby, InfStandbyClient *self)
+{
+  const Avoidance avoidance = { G_MAXINT64, INF_NEED_NO_STANDBY };
+
+  g_message ("a standby has billed more than it had reported, and gets no more jobs");
+  g_hash_table_replace (self->avoided, inf_peer_id_copy (standby),
+                        g_memdup2 (&avoidance, sizeof avoidance));
 }
 
 static gboolean
@@ -710,8 +722,7 @@ on_timer (gpointer user_data)
     }
 
   bool is_in_flux = view->state == INF_STANDBY_COPYING || view->state == INF_STANDBY_RETURNING;
-  bool may_need_standby
-      = survey->jobs->len > 0 && !g_str_equal (self->setting, INF_STANDBY_NONE);
+  bool may_need_standby = survey->jobs->len > 0 && !g_str_equal (self->setting, INF_STANDBY_NONE);
   if (self->flush && is_flushed (self))
     end_flush (self);
   else if (self->contact || has_former || may_need_standby)
@@ -809,6 +820,7 @@ inf_standby_client_new (InfJobQueue *queue, InfStandbyStore *store)
   g_signal_connect_object (self->copier->survey->folders, "changed", G_CALLBACK (wake), self,
                            G_CONNECT_SWAPPED);
   g_signal_connect_object (queue, "job-changed", G_CALLBACK (wake), self, G_CONNECT_SWAPPED);
+  g_signal_connect_object (self->prepayment, "overbilled", G_CALLBACK (on_overbilled), self, 0);
   g_signal_connect_object (queue, "job-activated", G_CALLBACK (on_job_activated), self, 0);
   g_signal_connect_object (queue, "pack-requested", G_CALLBACK (on_pack_requested), self, 0);
   wake (self);

@@ -432,16 +432,19 @@ inf_job_planner_should_avoid_submitter (const InfJobContext *context, const InfJ
   return inf_plan_should_avoid_submitter (&request, planner.candidates, planner.n_candidates);
 }
 
-/* Returns whether this node hosts jobs, and the others could not run @spec even if they were idle. */
+/* Returns whether this node hosts jobs, and the others could not run @spec even if they were idle.
+ */
 gboolean
-inf_job_planner_needs_submitter (const InfJobContext *context, const InfJobSpec *spec, const InfJobFindings *findings)
+inf_job_planner_needs_submitter (const InfJobContext *context, const InfJobSpec *spec,
+                                 const InfJobFindings *findings)
 {
   g_auto (InfJobPlanner) planner = { 0 };
 
   inf_job_planner_init (&planner, context);
   InfPlanRequest request = inf_job_planner_make_request (&planner, spec, findings);
   request.is_prepaid = TRUE;
-  return planner.self->slots_total > 0 && !inf_plan_should_avoid_submitter (&request, planner.candidates, planner.n_candidates);
+  return planner.self->slots_total > 0
+         && !inf_plan_should_avoid_submitter (&request, planner.candidates, planner.n_candidates);
 }
 
 /**

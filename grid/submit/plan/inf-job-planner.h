@@ -47,7 +47,8 @@ guint64 inf_job_planner_fit_memory (const InfJobContext *context, const InfJobSp
 gboolean inf_job_planner_should_avoid_submitter (const InfJobContext *context,
                                                  const InfJobSpec *spec,
                                                  const InfJobFindings *findings);
-gboolean inf_job_planner_needs_submitter (const InfJobContext *context, const InfJobSpec *spec, const InfJobFindings *findings);
+gboolean inf_job_planner_needs_submitter (const InfJobContext *context, const InfJobSpec *spec,
+                                          const InfJobFindings *findings);
 char *inf_job_planner_find_other_gpu (const InfJobContext *context, const InfJobSpec *spec,
                                       const InfJobFindings *findings, const char *model);
 gboolean inf_job_planner_fits_without (const InfJobContext *context, const InfJobSpec *spec,

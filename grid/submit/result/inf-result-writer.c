@@ -363,10 +363,18 @@ on_merge_skipped (gboolean is_saved, gpointer user_data)
 /* A guest's submitter computes the changes again, and merges them.
  * @task: (transfer full) */
 static void
-skip_merge (InfResultWriter *self, InfJob *job, GTask *task)
+skip_merge (InfResultWriter *self, InfJob *job, gboolean is_final, GTask *task)
 {
-  g_autoptr (GPtrArray) changes = inf_job_store_list_changes (self->job_store, job->id_text, NULL);
+  g_autoptr (InfJobCommit) commit = NULL;
+  GError *error = NULL;
 
+  if (is_final && !commit_ended_runs (self, job, &commit, &error))
+    {
+      g_task_return_error (task, error);
+      g_object_unref (task);
+      return;
+    }
+  g_autoptr (GPtrArray) changes = inf_job_store_list_changes (self->job_store, job->id_text, NULL);
   if (changes)
     forget_changes (self, job, changes);
   inf_db_when_saved (on_merge_skipped, task);
@@ -379,7 +387,7 @@ add_request (InfResultWriter *self, InfJob *job, gboolean is_final, GTask *task)
 
   if (!self->results)
     {
-      skip_merge (self, job, task);
+      skip_merge (self, job, is_final, task);
       return;
     }
   Request *request = g_new0 (Request, 1);

@@ -1,5 +1,5 @@
-#include "libinfinity/views/inf-standby-view.h"
 #include "libinfinity/views/host/inf-settings.h"
+#include "libinfinity/views/inf-standby-view.h"
 
 #include "common/inf-base32.h"
 #include "common/inf-credits.h"
