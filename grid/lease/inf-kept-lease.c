@@ -12,6 +12,9 @@ const InfRpcMethod inf_method_kept_lookups
 const InfRpcMethod inf_method_kept_outputs
     = { "kept.outputs", &inf_lease_ref_type, &inf_lease_data_type };
 
+const InfRpcMethod inf_method_standby_extend
+    = { "standby.extend", &inf_lease_extension_type, &inf_lease_data_type, 20000 };
+
 /* Returns: (nullable): the call to a standby that replaces @method, a call to a host */
 const InfRpcMethod *
 inf_kept_lease_find_method (const InfRpcMethod *method)

@@ -31,6 +31,7 @@ static const InfField status_fields[] = {
   { "spent-ucredits", UCREDITS (InfStandbyStatus, spent_ucredits) },
   { "reserved-ucredits", UCREDITS (InfStandbyStatus, reserved_ucredits) },
   { "available-ucredits", UCREDITS (InfStandbyStatus, available_ucredits) },
+  { "lacks-space", INF_BOOLEAN (InfStandbyStatus, lacks_space) },
 };
 
 const InfRecordType inf_standby_status_type
@@ -47,7 +48,7 @@ const InfRecordType inf_standby_put_type
 
 static const InfField runs_fields[] = {
   { "list", INF_RECORD (InfStandbyRuns, list, inf_object_type) },
-  { "epoch", INF_INT64 (InfStandbyRuns, epoch) },
+  { "epoch", INF_INT64 (InfStandbyRuns, epoch), .min = 1, .max = G_MAXINT64, .initial = 1 },
 };
 
 const InfRecordType inf_standby_runs_type

@@ -30,6 +30,7 @@ typedef struct
  * @left_bytes: of the copy that it is downloading
  * @spent_ucredits: under the current standby lease, like @reserved_ucredits
  * @available_ucredits: what it could reserve for another run
+ * @lacks_space: whether it could not take over now, because its disk or the quota is full
  */
 typedef struct
 {
@@ -41,6 +42,7 @@ typedef struct
   guint64 spent_ucredits;
   guint64 reserved_ucredits;
   guint64 available_ucredits;
+  gboolean lacks_space;
 } InfStandbyStatus;
 
 /**

@@ -1,6 +1,7 @@
 grid_standby_lib = static_library('inf-grid-standby',
   'guest/inf-copy-download.c',
   'guest/inf-guest-account.c',
+  'guest/inf-guest-extension.c',
   'guest/inf-guest-jobs.c',
   'guest/inf-guest-queue.c',
   'guest/inf-guest.c',

@@ -374,6 +374,21 @@ inf_job_queue_activate (InfJobQueue *self, InfJob *job, InfJobStdin *in, InfJobE
     release (self, active);
 }
 
+/* Makes @active follow @run, from inf_shared_run_adopt().
+ * @inputs: those of a batch. A plain job's run has the inputs of its job */
+gboolean
+inf_job_queue_adopt (InfJobQueue *jobs, InfActiveJob *active, InfRun *run, InfJobSnapshot *inputs,
+                     GError **error)
+{
+  InfArray *array = inf_job_queue_lookup_array (jobs, active->job);
+
+  if (array)
+    return inf_array_adopt (array, run, inputs, error);
+  if (!inf_active_job_adopt_run (active, run))
+    return inf_error_set (error, INF_ERROR_REFUSED, "the job cannot start a run now");
+  return TRUE;
+}
+
 /**
  * inf_job_queue_resume:
  *

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "grid/submit/inputs/inf-job-snapshot.h"
 #include "grid/submit/plan/inf-plan.h"
 #include "grid/submit/run/inf-active-job.h"
 
@@ -59,6 +60,8 @@ InfResultWriter *inf_job_queue_get_result_writer (InfJobQueue *jobs);
 guint64 inf_job_queue_quote (InfJobQueue *self, const InfJobSpec *spec,
                              const InfJobFindings *findings, const InfJob *job);
 void inf_job_queue_activate (InfJobQueue *self, InfJob *job, InfJobStdin *in, InfJobEventType type);
+gboolean inf_job_queue_adopt (InfJobQueue *jobs, InfActiveJob *active, InfRun *run,
+                              InfJobSnapshot *inputs, GError **error);
 InfActiveJob *inf_job_queue_lookup (InfJobQueue *jobs, const InfJob *job);
 InfArray *inf_job_queue_lookup_array (InfJobQueue *jobs, const InfJob *job);
 GPtrArray *inf_job_queue_list_active (InfJobQueue *self);

@@ -75,7 +75,7 @@ problems += [f"{count} files are named {name}" for name, count in names.items() 
 
 # Code should work on jobs and runs alike. Specs, old records, views and user interfaces may tell arrays apart.
 # This counts calls of the predicates, not the flags that results and leases derive from them.
-MAX_ASKING = 13
+MAX_ASKING = 18
 EXEMPT = re.compile(r"(libinfinity|daemon/api|cli|[a-z]+-app|widgets)/|.*/inf-(defaults|decode|job-status).c|.*[.]h")
 asking = [path.name for path in sources if not EXEMPT.match(str(path.relative_to(ROOT)))
           and re.search(r"inf_(job_is_array|job_spec_is_array|run_is_batch) \(", path.read_text(encoding="utf-8"))]

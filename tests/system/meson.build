@@ -348,6 +348,13 @@ test('grid-cpu-use', find_program('test-cpu-use.py'), args: meson.project_build_
   suite: ['lab', 'long', 'fuse'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 test('grid-terminal', find_program('test-terminal.py'), args: meson.project_build_root(),
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
+standby_test = find_program('test-standby.py')
+test('grid-standby', standby_test, args: [meson.project_build_root(), 'quick'],
+  suite: ['lab'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs)
+foreach group : ['night', 'kinds', 'return', 'visits', 'faults']
+  test('grid-standby-' + group, standby_test, args: [meson.project_build_root(), group],
+    suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 600, depends: grid_programs, priority: 1)
+endforeach
 test('grid-array-own-slots', find_program('test-own-slots.py'), args: meson.project_build_root(),
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 test('grid-array-faults', find_program('test-array-faults.py'), args: meson.project_build_root(),

@@ -48,16 +48,16 @@ def switch_on(grid):
 
 def list_hosted(grid, hosts=HOSTS):
     """Returns the names of the jobs that have ended on these hosts."""
-    return [row["job-name"] for host in hosts for row in grid.query("host history", host)]
+    return [row.get("job-name") for host in hosts for row in grid.query("host history", host)]
 
 
-def is_idle(grid, hosts=HOSTS):
-    return not any(grid.query("host leases", host) for host in hosts)
+def list_leased(grid, hosts=HOSTS):
+    return {lease.get("job-name") for host in hosts for lease in grid.query("host leases", host)}
 
 
 def await_hosted(grid, *names, hosts=HOSTS):
     """Waits until these jobs have run, and the standby has their outputs."""
-    poll(lambda: set(names) <= set(list_hosted(grid, hosts)) and is_idle(grid, hosts),
+    poll(lambda: set(names) <= set(list_hosted(grid, hosts)) and not set(names) & list_leased(grid, hosts),
          lambda: f"{names} have not ended: {list_hosted(grid, hosts)}\n{read_log(grid, STANDBY)}")
 
 

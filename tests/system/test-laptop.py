@@ -63,6 +63,9 @@ def drive(infinity):
     def get_reason():
         return json.loads(lab.infinity_on("oak", "status", "--json"))["sharing"].get("reason")
 
+    def list_acting():
+        return [held["acting"] for held in json.loads(lab.infinity_on("elm", "host", "show", "--json"))["held-jobs"]]
+
     if not os.path.ismount(SUPPLIES):
         print("1..0 # SKIP the kernel lists no power supplies")
         return 0
@@ -99,6 +102,15 @@ def drive(infinity):
         wait_for("a suspended job", lambda: "suspended (asleep)" in lab.infinity_on("oak", "host", "leases"))
         logind.announce_sleep(False)
         wait_for("a running job", lambda: "running" in lab.infinity_on("oak", "host", "leases"))
+    with steps.step("hands its queue to a standby for sleep, and takes it back"):
+        lab.infinity_on("elm", "host", "pause")
+        lab.infinity_on("oak", "host", "set", "--standby", "elm")
+        lab.infinity_on("oak", "submit", "--name", "queued", "--host", "elm", "true")
+        wait_for("a copy", lambda: "You can switch off" in lab.infinity_on("oak", "status"))
+        logind.announce_sleep(True)
+        wait_for("the takeover", lambda: list_acting() == [True])
+        logind.announce_sleep(False)
+        wait_for("the handback", lambda: list_acting() == [False] and "You can switch off" in lab.infinity_on("oak", "status"))
     with steps.step("reports that logind refuses the lock"):
         lab.infinity_on("oak", "host", "pause")
         logind.refuses = True

@@ -192,7 +192,8 @@ release_next (gpointer queue)
       inf_job_dependencies_release (failed, error);
       return;
     }
-  self->overlay = inf_overlay_new (self->context->store, active->job, snapshot);
+  self->overlay = inf_overlay_new (self->context->store, active->job, snapshot,
+                                   inf_run_recorder_get_free_bytes (self->recorder));
   add_ancestors (self, active->job, self->overlay);
   inf_blocking_run (inf_overlay_apply, self->overlay, NULL, on_overlay_applied,
                     g_object_ref (self));
@@ -257,10 +258,10 @@ may_adopt (InfGuestQueue *self, const InfSharedRun *shared, const GPtrArray *own
   return true;
 }
 
-/* Its list names files that were not sent, so it must never be staged. */
+/* The list of a batch names files that were not sent, so it must never be staged. */
 static gboolean
-adopt_batch (InfGuestQueue *self, InfActiveJob *active, const InfSharedRun *shared, InfRun *run,
-             GError **error)
+adopt_run (InfGuestQueue *self, InfActiveJob *active, const InfSharedRun *shared, InfRun *run,
+           GError **error)
 {
   const InfJobCopy *copy = g_hash_table_lookup (self->by_id, active->job->id_text);
   InfStore *store = self->context->store;
@@ -278,8 +279,7 @@ adopt_batch (InfGuestQueue *self, InfActiveJob *active, const InfSharedRun *shar
       snapshot->files = inputs;
     }
   run->batch.n_prior = shared->n_prior;
-  return inf_array_adopt (inf_job_queue_lookup_array (self->jobs, active->job), run, snapshot,
-                          error);
+  return inf_job_queue_adopt (self->jobs, active, run, snapshot, error);
 }
 
 static void
@@ -294,10 +294,8 @@ adopt (InfGuestQueue *self, InfActiveJob *active, const InfSharedRun *shared)
   g_autoptr (InfRun) run = inf_shared_run_adopt (
       shared, active->job, inf_keypair_get_peer_id (self->context->keypair),
       inf_gossip_get_membership (self->context->gossip), g_get_real_time ());
-  if (run && !inf_run_is_batch (run))
-    inf_active_job_adopt_run (active, run);
-  else if (run && !adopt_batch (self, active, shared, run, &error))
-    g_message ("cannot take over a batch of job %s: %s", active->job->name, error->message);
+  if (run && !adopt_run (self, active, shared, run, &error))
+    g_message ("cannot take over a run of job %s: %s", active->job->name, error->message);
 }
 
 /* Resumes the jobs, and follows the runs that the copy lists.

@@ -2,8 +2,10 @@
 
 #include "common/inf-blocking.h"
 #include "common/inf-db.h"
+#include "grid/lease/inf-kept-lease.h"
 #include "grid/lease/inf-lease-protocol.h"
 #include "grid/standby/guest/inf-guest-account.h"
+#include "grid/standby/guest/inf-guest-extension.h"
 #include "grid/standby/guest/inf-guest-jobs.h"
 
 #include <string.h>
@@ -239,6 +241,14 @@ start_queue (InfGuest *self, GPtrArray *copies)
   inf_guest_queue_start (self->queue, self->record->leases);
 }
 
+static bool
+lacks_space (InfGuest *self)
+{
+  return inf_db_is_disk_full ()
+         || !inf_store_has_space (self->services.context->store, 0, MIN_FREE_BYTES, NULL)
+         || count_bytes (self) > self->terms.quota_bytes;
+}
+
 /* Returns whether this node may spend credits and disk space for the guest now. */
 static bool
 may_act (InfGuest *self)
@@ -249,8 +259,7 @@ may_act (InfGuest *self)
 
   if (self->is_stopped || !record->is_away || record->n_jobs == 0 || !self->terms.is_welcome)
     return false;
-  if (inf_db_is_disk_full () || !inf_store_has_space (context->store, 0, MIN_FREE_BYTES, NULL)
-      || count_bytes (self) > self->terms.quota_bytes)
+  if (lacks_space (self))
     return false;
   return inf_standby_note_verify (record->note, inf_keypair_get_peer_id (context->keypair),
                                   g_get_real_time (), &signer, NULL)
@@ -502,9 +511,10 @@ return_status (InfGuest *self, InfRpcCall *call)
     .quota_bytes = self->terms.quota_bytes,
     .spent_ucredits = funds.spent_ucredits,
     .reserved_ucredits = funds.reserved_ucredits,
+    .lacks_space = lacks_space (self),
   };
 
-  if (self->account.lease)
+  if (inf_guest_account_is_covered (&self->account, self->terms.price_ucredits, false))
     status.available_ucredits
         = inf_standby_lease_get_available (self->services.context->ledger, self->account.lease);
   inf_rpc_return (call, &status);
@@ -637,7 +647,7 @@ static void
 serve_runs (InfGuest *self, InfRpcCall *call)
 {
   InfStore *store = self->services.context->store;
-  InfStandbyRuns reply = { .epoch = self->record->epoch };
+  InfStandbyRuns reply = { .epoch = MAX (self->record->epoch, 1) };
   g_autoptr (GError) error = NULL;
 
   if (self->queue || is_busy (self))
@@ -655,6 +665,26 @@ serve_runs (InfGuest *self, InfRpcCall *call)
     }
   inf_store_pins_grant (self->listed, &self->record->id);
   inf_rpc_return (call, &reply);
+}
+
+static void
+serve_extend (InfGuest *self, InfRpcCall *call)
+{
+  const InfLeaseExtension *request = inf_rpc_get_request (call);
+  const GPtrArray *names = self->record->leases;
+
+  for (guint i = 0; i < names->len && self->account.lease && self->record->first_epoch == 0; i++)
+    {
+      const InfLeaseName *name = names->pdata[i];
+
+      if (memcmp (name->id, request->lease_id, sizeof name->id) == 0)
+        {
+          inf_guest_extension_serve (self->services.context, self->account.lease, name, call);
+          return;
+        }
+    }
+  inf_rpc_return_new_error (call, INF_ERROR_BUSY,
+                            "your standby is still handing back the jobs; try again");
 }
 
 static void
@@ -688,6 +718,8 @@ inf_guest_serve (InfGuest *self, InfRpcCall *call)
     serve_put (self, call);
   else if (method == &inf_method_standby_runs)
     serve_runs (self, call);
+  else if (method == &inf_method_standby_extend)
+    serve_extend (self, call);
   else if (method == &inf_method_standby_close)
     serve_close (self, call);
   else

@@ -44,6 +44,7 @@ struct _InfOverlay
   GPtrArray *layers;
   InfJobSnapshot *snapshot;
   GHashTable *files; /* job path → File */
+  guint64 max_bytes;
   InfStorePins *pins;
   InfObjectSet *objects; /* the files that were joined */
 };
@@ -68,9 +69,10 @@ file_free (gpointer data)
   g_array_unref (file->tails);
 }
 
-/* @snapshot: the job's encoded one */
+/* @snapshot: the job's encoded one
+ * @max_bytes: for the files that it joins */
 InfOverlay *
-inf_overlay_new (InfStore *store, const InfJob *job, GBytes *snapshot)
+inf_overlay_new (InfStore *store, const InfJob *job, GBytes *snapshot, guint64 max_bytes)
 {
   InfOverlay *self = g_new0 (InfOverlay, 1);
 
@@ -78,6 +80,7 @@ inf_overlay_new (InfStore *store, const InfJob *job, GBytes *snapshot)
   self->spec = inf_job_spec_ref (job->spec);
   self->findings = inf_job_findings_ref (job->findings);
   self->encoded = g_bytes_ref (snapshot);
+  self->max_bytes = max_bytes;
   self->layers = g_ptr_array_new_with_free_func (layer_free);
   self->files = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, file_free);
   self->pins = inf_store_pins_new (store);
@@ -272,6 +275,16 @@ join_tails (InfOverlay *self, File *file, GError **error)
 {
   g_autoptr (GPtrArray) pieces = g_ptr_array_new_with_free_func ((GDestroyNotify)g_bytes_unref);
   InfObject *object = &file->entry->object;
+  guint64 size_bytes = self->objects->size_bytes + inf_object_count_space (object);
+
+  for (guint i = 0; i < file->tails->len; i++)
+    {
+      const Tail *tail = &g_array_index (file->tails, Tail, i);
+
+      size_bytes += tail->object.size_bytes - tail->offset;
+    }
+  if (size_bytes > self->max_bytes)
+    return inf_error_set (error, INF_ERROR_TOO_LARGE, "the job's inputs would exceed the quota");
 
   for (guint i = 0; i < file->tails->len; i++)
     {

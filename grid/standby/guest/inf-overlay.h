@@ -6,7 +6,8 @@
  * folder and read from there. The submitter checks the result when it gets the job back. */
 typedef struct _InfOverlay InfOverlay;
 
-InfOverlay *inf_overlay_new (InfStore *store, const InfJob *job, GBytes *snapshot);
+InfOverlay *inf_overlay_new (InfStore *store, const InfJob *job, GBytes *snapshot,
+                             guint64 max_bytes);
 void inf_overlay_free (InfOverlay *self);
 
 void inf_overlay_add_unexported (InfOverlay *self, const InfJob *ancestor, const InfObject *list);

@@ -69,6 +69,16 @@ inf_run_recorder_set_quota (InfRunRecorder *self, guint64 quota_bytes)
   self->quota_bytes = quota_bytes;
 }
 
+/* Returns what is left of the quota. */
+guint64
+inf_run_recorder_get_free_bytes (InfRunRecorder *self)
+{
+  guint64 used_bytes = inf_standby_store_count_bytes (self->runs->store, &self->runs->guest, NULL)
+                       + self->pending_bytes;
+
+  return self->quota_bytes - MIN (used_bytes, self->quota_bytes);
+}
+
 /* Ignores the replies that are still arriving. */
 void
 inf_run_recorder_stop (InfRunRecorder *self)
@@ -217,10 +227,21 @@ list_inputs (InfRunRecorder *self, InfRunDriver *driver, InfKeptRun *kept)
 }
 
 static void
-hash_task_values (InfRunDriver *driver, InfObjectId *ret_id)
+hash_task_values (InfRunRecorder *self, InfRunDriver *driver, InfObjectId *ret_id)
 {
-  g_autoptr (InfTaskTable) table = inf_task_table_load (driver->job_store, driver->job, NULL);
+  /* Loading the table is slow, and an earlier batch has the same hash. The last run is the new one.
+   */
+  for (guint i = self->runs->all->len - 1; i-- > 0;)
+    {
+      const InfSharedRun *earlier = &((InfKeptRun *)self->runs->all->pdata[i])->shared;
 
+      if (memcmp (earlier->job_id, driver->job->id, sizeof earlier->job_id) == 0)
+        {
+          *ret_id = earlier->task_values;
+          return;
+        }
+    }
+  g_autoptr (InfTaskTable) table = inf_task_table_load (driver->job_store, driver->job, NULL);
   if (table)
     *ret_id = inf_task_table_hash_values (table);
 }
@@ -236,8 +257,8 @@ begin (InfRunRecorder *self, InfRunDriver *driver)
   InfKeptRun *kept = inf_kept_runs_add (self->runs, shared);
   memcpy (kept->id, driver->run->id, sizeof kept->id);
   kept->number = driver->run->number;
-  if (inf_run_is_batch (driver->run) && inf_array_has_values (driver->job->spec))
-    hash_task_values (driver, &kept->shared.task_values);
+  if (inf_array_has_values (driver->job->spec))
+    hash_task_values (self, driver, &kept->shared.task_values);
   save (self, kept);
   list_inputs (self, driver, kept);
   return kept;
@@ -367,9 +388,7 @@ on_outputs_listed (InfLeaseClient *client, const InfTree *files, InfRunRecorder 
   InfKeptLease *lease = kept->leases->pdata[position];
   inf_object_set_add_tree (objects, files);
   set_pending (self, lease, 0);
-  guint64 used_bytes = inf_standby_store_count_bytes (self->runs->store, &self->runs->guest, NULL)
-                       + self->pending_bytes;
-  if (used_bytes > self->quota_bytes || objects->size_bytes > self->quota_bytes - used_bytes)
+  if (objects->size_bytes > inf_run_recorder_get_free_bytes (self))
     {
       fail (self, "they exceed the quota");
       return TRUE;

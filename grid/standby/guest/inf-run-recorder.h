@@ -17,6 +17,7 @@ G_DECLARE_FINAL_TYPE (InfRunRecorder, inf_run_recorder, INF, RUN_RECORDER, GObje
 
 InfRunRecorder *inf_run_recorder_new (InfJobContext *context, InfKeptRuns *runs);
 void inf_run_recorder_set_quota (InfRunRecorder *self, guint64 quota_bytes);
+guint64 inf_run_recorder_get_free_bytes (InfRunRecorder *self);
 InfOutputSink inf_run_recorder_get_sink (InfRunRecorder *self);
 void inf_run_recorder_watch (InfRunRecorder *self, InfActiveJob *active, bool has_dependents);
 void inf_run_recorder_stop (InfRunRecorder *self);

@@ -301,7 +301,7 @@ inf_standby_service_new (const InfGuestServices *services, InfHostService *host,
     &inf_method_standby_offer, &inf_method_standby_lease, &inf_method_standby_pay,
     &inf_method_standby_put,   &inf_method_standby_sync,  &inf_method_standby_runs,
     &inf_method_standby_close, &inf_method_kept_follow,   &inf_method_kept_stop,
-    &inf_method_kept_lookups,  &inf_method_kept_outputs,
+    &inf_method_kept_lookups,  &inf_method_kept_outputs,  &inf_method_standby_extend,
   };
   InfStandbyService *self = g_object_new (INF_TYPE_STANDBY_SERVICE, NULL);
 

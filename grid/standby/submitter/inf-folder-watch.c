@@ -3,6 +3,7 @@
 /* The user's other programs need inotify watches too. */
 #define MAX_MONITORS 500
 #define QUIET_US (3 * G_TIME_SPAN_SECOND)
+#define MAX_BURST_US (15 * G_TIME_SPAN_SECOND)
 #define POLL_S 300
 
 G_DEFINE_FINAL_TYPE (InfFolderWatch, inf_folder_watch, G_TYPE_OBJECT)
@@ -41,6 +42,8 @@ on_changed (GFileMonitor *monitor, GFile *file, GFile *other, GFileMonitorEvent 
   if (event == G_FILE_MONITOR_EVENT_ATTRIBUTE_CHANGED)
     return;
   if (now_us - self->changed_us > QUIET_US)
+    self->burst_us = now_us;
+  if (now_us - self->burst_us < MAX_BURST_US)
     self->n_edits++;
   self->changed_us = now_us;
   self->n_changes++;

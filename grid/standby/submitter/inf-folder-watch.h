@@ -8,8 +8,8 @@ G_DECLARE_FINAL_TYPE (InfFolderWatch, inf_folder_watch, INF, FOLDER_WATCH, GObje
 /**
  * InfFolderWatch:
  * @n_changes: rises whenever the user's files may have changed
- * @n_edits: rises only with a change after a quiet time. A program that keeps writing a file must
- *   not keep its user from switching off
+ * @n_edits: likewise, unless the changes have gone on for long. A program that keeps writing a file
+ * must not keep its user from switching off
  *
  * Watches the folders that held jobs read. The fields are read-only.
  *
@@ -26,7 +26,8 @@ struct _InfFolderWatch
   /*< private >*/
   GHashTable *monitors; /* path → GFileMonitor */
   gint64 changed_us;
-  guint timer; /* stands in for the folders without a monitor */
+  gint64 burst_us; /* the first change after a quiet time */
+  guint timer;     /* stands in for the folders without a monitor */
 };
 
 void inf_folder_watch_add (InfFolderWatch *self, const char *const *paths);

@@ -23,6 +23,7 @@
 #define MAX_IN_FLIGHT 8
 /* If nothing has happened for this long, a job that is not ready for its run never will be. */
 #define STALL_US (3 * G_TIME_SPAN_SECOND)
+#define MAX_WAIT_US G_TIME_SPAN_MINUTE
 #define BUSY_RETRY_MS 100
 #define MAX_BUSY_RETRIES 100
 
@@ -57,6 +58,7 @@ struct _InfHandback
   InfRunList *list;
   GPtrArray *returns;
   GHashTable *by_id; /* job id → Return */
+  gint64 listed_us;
   guint n_retries;
   guint timer;
   gint64 active_us; /* when something last happened */
@@ -128,6 +130,19 @@ end (InfHandback *self, const GError *error)
     return;
   inf_handback_stop (self);
   g_signal_emit_by_name (self, "ended", error);
+}
+
+/* Returns whether another try would get the same from the standby. */
+bool
+inf_handback_error_is_final (const GError *error)
+{
+  static const InfError codes[] = { INF_ERROR_INVALID, INF_ERROR_CORRUPT, INF_ERROR_EXPIRED,
+                                    INF_ERROR_NOT_FOUND, INF_ERROR_DENIED };
+
+  for (guint i = 0; i < G_N_ELEMENTS (codes); i++)
+    if (g_error_matches (error, INF_ERROR, codes[i]))
+      return true;
+  return false;
 }
 
 /* Brings the job of @item up to date. Returns: (nullable): that as an active job */
@@ -239,16 +254,6 @@ make_run (Return *item)
 }
 
 static bool
-start_run (Return *item, InfActiveJob *active, InfRun *run, InfJobSnapshot *snapshot)
-{
-  InfArray *array = inf_job_queue_lookup_array (item->handback->queue, item->job);
-
-  if (array)
-    return inf_array_adopt (array, run, snapshot, NULL);
-  return inf_active_job_adopt_run (active, run) != NULL;
-}
-
-static bool
 has_same_tasks (const InfTaskTable *table, const InfSharedRun *shared)
 {
   const InfObjectId values = table ? inf_task_table_hash_values (table) : (InfObjectId){ 0 };
@@ -283,7 +288,8 @@ salvage (Return *item, InfActiveJob *active)
       active = inf_job_queue_lookup (self->queue, job);
     }
   inf_job_note_salvaged (job);
-  if (start_run (item, active, run, snapshot) && !shared->has_ended && !is_array)
+  if (inf_job_queue_adopt (self->queue, active, run, snapshot, NULL) && !shared->has_ended
+      && !is_array)
     inf_active_job_cancel (active, INF_CAUSE_NONE);
   item->step = STEP_REPLAYING;
 }
@@ -349,7 +355,8 @@ adopt (Return *item, InfActiveJob *active, const InfRunCheck *check)
   note_older (item, check->older);
   bool has_inputs
       = inf_run_is_batch (run) || !check->is_changed || replace_inputs (item, check->snapshot);
-  if (!has_inputs || !start_run (item, active, run, check->snapshot))
+  if (!has_inputs
+      || !inf_job_queue_adopt (item->handback->queue, active, run, check->snapshot, NULL))
     drop (item, "it cannot be saved");
   else if (shared->has_ended)
     item->step = STEP_REPLAYING;
@@ -369,7 +376,7 @@ on_checked (GObject *source, GAsyncResult *result, gpointer user_data)
     return;
   InfActiveJob *active = refresh (item);
   item->step = STEP_NEW;
-  if (inf_error_is_unreachable (error) || g_error_matches (error, INF_ERROR, INF_ERROR_TIMED_OUT))
+  if (error && !inf_handback_error_is_final (error))
     end (self, error);
   else if (!can_adopt (active))
     return;
@@ -391,9 +398,12 @@ check_run (Return *item)
       drop (item, "it has had other tasks");
       return;
     }
+  g_autoptr (GPtrArray) returned = g_ptr_array_new ();
+  for (guint i = 0; i < self->returns->len; i++)
+    g_ptr_array_add (returned, ((Return *)self->returns->pdata[i])->job);
   item->step = STEP_CHECKING;
   g_object_ref (self);
-  inf_run_check_async (self->queue, item->job, shared, &self->standby, self->cancellable,
+  inf_run_check_async (self->queue, item->job, shared, &self->standby, returned, self->cancellable,
                        on_checked, item);
 }
 
@@ -480,7 +490,7 @@ is_changing (InfHandback *self, InfActiveJob *active)
     return !inf_job_driver_wants_hosts (active->driver);
   if (array)
     return inf_array_is_ending (array) && !job->is_salvaged;
-  return run && run->state > INF_JOB_RUNNING && !inf_run_is_blocked (run);
+  return run && run->state >= INF_JOB_SETTLING && !inf_run_is_blocked (run);
 }
 
 static bool
@@ -541,6 +551,17 @@ inf_handback_knows_run (InfHandback *self, const InfRun *run)
     if (inf_shared_run_is (self->list->runs->pdata[i], run))
       return true;
   return false;
+}
+
+/* Returns whether the job @id must start no run. Until the standby has a new copy, it would repeat
+ * such a run, so even jobs without runs wait, unless others take long. */
+bool
+inf_handback_withholds (InfHandback *self, const char *id)
+{
+  const Return *item = g_hash_table_lookup (self->by_id, id);
+
+  return self->timer == 0 || (item && item->runs.length > 0)
+         || g_get_monotonic_time () - self->listed_us < MAX_WAIT_US;
 }
 
 /* One task of a batch that the standby has not followed could spoil a whole batch of its own. */
@@ -606,6 +627,7 @@ on_downloaded (GObject *source, GAsyncResult *result, gpointer user_data)
   for (guint i = 0; i < self->list->runs->len; i++)
     add_run (self, self->list->runs->pdata[i]);
   self->active_us = g_get_monotonic_time ();
+  self->listed_us = self->active_us;
   self->timer = g_timeout_add (POLL_MS, on_timer, self);
   for (guint i = 0; i < self->returns->len; i++)
     discard_unknown_batches (self->returns->pdata[i]);

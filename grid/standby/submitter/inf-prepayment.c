@@ -106,7 +106,8 @@ inf_prepayment_note_status (InfPrepayment *self, const InfStandbyStatus *status)
   if (!self->lease)
     return;
   self->believes_next = false;
-  self->used_ucredits = MIN (status->spent_ucredits + status->reserved_ucredits, limit_ucredits);
+  self->reported_ucredits = status->spent_ucredits + status->reserved_ucredits;
+  self->used_ucredits = MIN (self->reported_ucredits, limit_ucredits);
   self->reserved_ucredits = MIN (status->reserved_ucredits, self->used_ucredits);
 }
 
@@ -138,6 +139,8 @@ inf_prepayment_is_old (InfPrepayment *self)
 static bool
 needs_new_lease (InfPrepayment *self, guint64 cost_ucredits)
 {
+  if (self->lease && inf_ledger_get_balance (self->context->ledger) < self->reserved_ucredits)
+    return false;
   return inf_prepayment_is_old (self)
          || get_unused_ucredits (self) / 4 > get_wanted_ucredits (self, cost_ucredits);
 }
@@ -179,7 +182,7 @@ on_paid (GObject *source, GAsyncResult *result, gpointer user_data)
   bool may_repeat = inf_error_is_unreachable (error) || inf_error_is_cancelled (error)
                     || error->code == INF_ERROR_TIMED_OUT || error->code == INF_ERROR_BUSY;
   if (!may_repeat)
-    inf_prepayment_give_up (self, !self->believes_next);
+    inf_prepayment_give_up (self, self->believes_next ? INF_BILL_UNKNOWN : INF_BILL_BELIEVED);
   g_task_return_error (task, error);
 }
 
@@ -196,7 +199,7 @@ send_voucher (InfPrepayment *self, GTask *task, guint64 wanted_ucredits)
 
   if (!voucher)
     {
-      inf_prepayment_give_up (self, !self->believes_next);
+      inf_prepayment_give_up (self, self->believes_next ? INF_BILL_UNKNOWN : INF_BILL_BELIEVED);
       g_task_return_error (task, error);
       g_object_unref (task);
       return;
@@ -244,9 +247,12 @@ on_leased (GObject *source, GAsyncResult *result, gpointer user_data)
       g_task_return_error (task, error);
       return;
     }
-  guint64 wanted_ucredits = get_wanted_ucredits (self, payment->cost_ucredits);
+  /* The old voucher stays reserved until its bill arrives. The new one is raised after that. */
   guint64 reserved_ucredits = self->reserved_ucredits;
-  inf_prepayment_give_up (self, !self->believes_next);
+  guint64 free_ucredits = inf_ledger_get_balance (self->context->ledger);
+  guint64 wanted_ucredits = MIN (get_wanted_ucredits (self, payment->cost_ucredits),
+                                 (free_ucredits - MIN (reserved_ucredits, free_ucredits)) / 2);
+  inf_prepayment_give_up (self, INF_BILL_REPORTED);
   self->lease = lease;
   self->believes_next = false;
   self->used_ucredits = self->reserved_ucredits = reserved_ucredits;
@@ -298,16 +304,20 @@ inf_prepayment_pay_finish (GAsyncResult *result, GError **error)
   return g_task_propagate_pointer (G_TASK (result), error);
 }
 
-/* Makes the current lease a former one.
- * @is_status_current: whether the standby cannot have spent more than it has reported */
+/* Makes the current lease a former one. */
 void
-inf_prepayment_give_up (InfPrepayment *self, bool is_status_current)
+inf_prepayment_give_up (InfPrepayment *self, InfExpectedBill expected)
 {
-  if (self->lease && is_status_current)
-    g_hash_table_insert (
-        self->expected,
-        inf_base32_encode (inf_lease_get_terms (self->lease)->lease_id, INF_LEASE_ID_SIZE_BYTES),
-        g_memdup2 (&self->used_ucredits, sizeof self->used_ucredits));
+  guint64 most_ucredits
+      = expected == INF_BILL_REPORTED ? self->reported_ucredits : self->used_ucredits;
+
+  if (self->lease && expected != INF_BILL_UNKNOWN)
+    {
+      char *id = inf_base32_encode (inf_lease_get_terms (self->lease)->lease_id,
+                                    INF_LEASE_ID_SIZE_BYTES);
+
+      g_hash_table_insert (self->expected, id, g_memdup2 (&most_ucredits, sizeof most_ucredits));
+    }
   self->has_former_leases |= self->lease != NULL;
   g_clear_pointer (&self->lease, inf_lease_unref);
   self->signed_ucredits = self->used_ucredits = self->reserved_ucredits = 0;

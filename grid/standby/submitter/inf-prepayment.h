@@ -3,6 +3,15 @@
 #include "grid/inf-job-context.h"
 #include "grid/standby/inf-standby-protocol.h"
 
+/* What a former lease may have cost. A standby that bills more is not used again. */
+typedef enum
+{
+  INF_BILL_UNKNOWN,  /* the standby may have acted since its last status */
+  INF_BILL_REPORTED, /* as in that status */
+  INF_BILL_BELIEVED, /* likewise, as far as this node was away. For a lease that the standby has
+                        ended */
+} InfExpectedBill;
+
 #define INF_TYPE_PREPAYMENT (inf_prepayment_get_type ())
 G_DECLARE_FINAL_TYPE (InfPrepayment, inf_prepayment, INF, PREPAYMENT, GObject)
 
@@ -29,6 +38,7 @@ struct _InfPrepayment
   bool is_acknowledged;      /* the standby has the highest voucher */
   guint64 used_ucredits;     /* what it has spent or reserved, as far as that is believed */
   guint64 reserved_ucredits; /* the part that moves to the next lease */
+  guint64 reported_ucredits;
   bool believes_next;
   bool has_former_leases;
   GHashTable *expected; /* the id of a former lease → the most that it can have cost */
@@ -47,5 +57,5 @@ void inf_prepayment_pay_async (InfPrepayment *self, const InfPeerId *standby, gu
                                gpointer user_data);
 InfStandbyStatus *inf_prepayment_pay_finish (GAsyncResult *result, GError **error);
 
-void inf_prepayment_give_up (InfPrepayment *self, bool is_status_current);
+void inf_prepayment_give_up (InfPrepayment *self, InfExpectedBill expected);
 bool inf_prepayment_close_former (InfPrepayment *self);

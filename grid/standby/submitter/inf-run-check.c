@@ -27,14 +27,16 @@
  * one of its own files to a later attempt. */
 
 #define MAX_NAME_BYTES 200
+#define MAX_COMPARED_LINES 16000000
 #define MAX_COMPARED_BYTES ((guint64)1 << 30)
 
+/* A job whose outputs are in the user's folders. */
 typedef struct
 {
   char *name;
   char *destination;
   InfResultManifest *result; /* NULL until it is needed, or if it cannot be read */
-} Predecessor;
+} Writer;
 
 typedef struct
 {
@@ -47,15 +49,16 @@ typedef struct
   char *project;
   bool is_dependent;
   bool accepts_older;
-  GPtrArray *predecessors;
-  InfFileList *inputs; /* of the run */
-  GPtrArray *paths;    /* in which they differ; borrowed from the two lists */
+  GPtrArray *predecessors; /* of Writer */
+  GPtrArray *others;       /* likewise */
+  InfFileList *inputs;     /* of the run */
+  GPtrArray *paths;        /* in which they differ; borrowed from the two lists */
 } Check;
 
 static void
-predecessor_free (gpointer data)
+writer_free (gpointer data)
 {
-  g_autofree Predecessor *self = data;
+  g_autofree Writer *self = data;
 
   g_free (self->name);
   g_free (self->destination);
@@ -69,6 +72,7 @@ check_free (gpointer data)
 
   g_ptr_array_unref (self->paths);
   g_clear_pointer (&self->inputs, inf_file_list_unref);
+  g_ptr_array_unref (self->others);
   g_ptr_array_unref (self->predecessors);
   g_free (self->project);
   g_bytes_unref (self->encoded);
@@ -121,7 +125,7 @@ find_differences (gpointer data, InfCopy *copy, GError **error)
   return TRUE;
 }
 
-/* Adds the FNV-1a hash of each line of @text to @hashes. */
+/* Adds the FNV-1a hash of each line of @text to @hashes, until that is full. */
 static void
 hash_lines (GBytes *text, GArray *hashes)
 {
@@ -130,7 +134,7 @@ hash_lines (GBytes *text, GArray *hashes)
   const guint8 *bytes = g_bytes_get_data (text, &size_bytes);
   guint64 hash = basis;
 
-  for (gsize i = 0; i < size_bytes; i++)
+  for (gsize i = 0; i < size_bytes && hashes->len < MAX_COMPARED_LINES; i++)
     {
       hash = (hash ^ bytes[i]) * 0x100000001b3;
       if (bytes[i] != '\n' && i + 1 < size_bytes)
@@ -171,14 +175,14 @@ read_lines (const Check *self, const InfTreeEntry *entry)
   g_autoptr (GBytes) text = inf_stored_bytes_get (self->context->store, &entry->object, NULL);
   if (!text)
     return NULL;
-  GArray *hashes = g_array_new (FALSE, FALSE, sizeof (guint64));
+  g_autoptr (GArray) hashes = g_array_new (FALSE, FALSE, sizeof (guint64));
   hash_lines (text, hashes);
-  return hashes;
+  return hashes->len < MAX_COMPARED_LINES ? g_steal_pointer (&hashes) : NULL;
 }
 
 /* Adds what @predecessor has written to the local @path to @hashes. Returns whether it has. */
 static bool
-read_output (const Check *self, const Predecessor *predecessor, const char *path, GArray *hashes)
+read_output (const Check *self, const Writer *predecessor, const char *path, GArray *hashes)
 {
   g_autofree char *job_path = inf_job_path_from_absolute (predecessor->destination, path);
   const InfResultManifest *result = predecessor->result;
@@ -218,6 +222,26 @@ read_outputs (const Check *self, const char *path)
   return is_output ? g_steal_pointer (&hashes) : NULL;
 }
 
+/* Returns whether another job of the handback has written the job's @path, so that a difference is
+ * not the user's doing. */
+static bool
+is_from_job (const Check *self, const char *path)
+{
+  g_autofree char *local = inf_job_path_to_absolute (self->project, path);
+
+  for (guint i = 0; i < self->others->len; i++)
+    {
+      Writer *other = self->others->pdata[i];
+      g_autofree char *job_path = inf_job_path_from_absolute (other->destination, local);
+
+      if (!other->result)
+        other->result = inf_results_load (self->context->results, other->name, NULL);
+      if (other->result && inf_tree_lookup (other->result->outputs, job_path))
+        return true;
+    }
+  return false;
+}
+
 /* Returns whether the difference at @path is acceptable, and notes what it takes. */
 static bool
 reconcile (Check *self, const char *path, InfFileList *delta)
@@ -237,10 +261,15 @@ reconcile (Check *self, const char *path, InfFileList *delta)
     return false;
 
   bool is_from_run = theirs && theirs->write_mode != INF_WRITE_UNKNOWN;
-  if (theirs && !is_from_run && !required && self->is_dependent)
+  bool is_older
+      = theirs && !is_from_run && !required && self->is_dependent && !is_from_job (self, path);
+  if (is_older)
     g_ptr_array_add (results->older, g_strdup (path));
   g_autoptr (GArray) own_lines = their_lines ? read_lines (self, own) : NULL;
-  if (own_lines && contains_lines (own_lines, their_lines))
+  /* An order that the user has chosen must not be overwritten. */
+  bool is_reordered
+      = is_older && self->accepts_older && own_lines && own_lines->len == their_lines->len;
+  if (own_lines && !is_reordered && contains_lines (own_lines, their_lines))
     {
       const InfRebase rebase
           = { (char *)path, theirs->object, own->object, own_lines->len > their_lines->len };
@@ -263,8 +292,8 @@ reconcile (Check *self, const char *path, InfFileList *delta)
 static int
 compare_ends (gconstpointer a, gconstpointer b)
 {
-  const InfResultManifest *one = (*(Predecessor *const *)a)->result;
-  const InfResultManifest *other = (*(Predecessor *const *)b)->result;
+  const InfResultManifest *one = (*(Writer *const *)a)->result;
+  const InfResultManifest *other = (*(Writer *const *)b)->result;
   gint64 one_us = one ? one->ended_unix_us : 0, other_us = other ? other->ended_unix_us : 0;
 
   return one_us < other_us ? -1 : one_us > other_us;
@@ -275,7 +304,7 @@ load_results (Check *self)
 {
   for (guint i = 0; i < self->predecessors->len; i++)
     {
-      Predecessor *predecessor = self->predecessors->pdata[i];
+      Writer *predecessor = self->predecessors->pdata[i];
 
       predecessor->result = inf_results_load (self->context->results, predecessor->name, NULL);
     }
@@ -321,7 +350,7 @@ judge (gpointer data, InfCopy *copy, GError **error)
   if (results->is_changed)
     inf_job_snapshot_add_outputs (snapshot, delta);
   if (snapshot->files->files->len > INF_FILE_LIST_MAX_FILES)
-    return inf_error_set (error, INF_ERROR_TOO_LARGE, "it has had too many files");
+    return inf_error_set (error, INF_ERROR_INVALID, "it has had too many files");
   results->pins = inf_tree_download_steal_pins (self->download);
   return !results->is_changed || inf_store_pins_sync (results->pins, error);
 }
@@ -347,19 +376,28 @@ on_step_ended (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /* The outputs of a cancelled job were not delivered, so nothing may be built on them. */
 static void
-list_predecessors (Check *self, InfJobQueue *queue, const InfJob *job)
+add_writer (GPtrArray *writers, const InfJob *job)
+{
+  if (job->is_salvaged || !job->spec->to)
+    return;
+  const Writer writer = { g_strdup (job->name), g_canonicalize_filename (job->spec->to, "/") };
+  g_ptr_array_add (writers, g_memdup2 (&writer, sizeof writer));
+}
+
+static void
+list_writers (Check *self, InfJobQueue *queue, const InfJob *job, const GPtrArray *returned)
 {
   for (char **name = job->findings->predecessors; *name; name++)
     {
       g_autoptr (InfJob) earlier
           = g_str_equal (*name, job->name) ? NULL : inf_job_queue_get (queue, *name, NULL);
 
-      if (!earlier || earlier->is_salvaged || !earlier->spec->to)
-        continue;
-      const Predecessor predecessor
-          = { g_strdup (earlier->name), g_canonicalize_filename (earlier->spec->to, "/") };
-      g_ptr_array_add (self->predecessors, g_memdup2 (&predecessor, sizeof predecessor));
+      if (earlier)
+        add_writer (self->predecessors, earlier);
     }
+  for (guint i = 0; self->is_dependent && i < returned->len; i++)
+    if (returned->pdata[i] != job)
+      add_writer (self->others, returned->pdata[i]);
 }
 
 /* Otherwise a difference comes from the job's own earlier runs, which the new one must continue. */
@@ -374,10 +412,11 @@ may_have_older_files (InfJobQueue *queue, const InfJob *job)
   return job->spec->after[0] && job->n_runs == 0 && job->tasks.n_batches == 0;
 }
 
-/* @job: an active one that could adopt @run, which is from @standby */
+/* @job: an active one that could adopt @run, which is from @standby
+ * @returned: (element-type InfJob): all jobs of the handback */
 void
 inf_run_check_async (InfJobQueue *queue, InfJob *job, const InfSharedRun *run,
-                     const InfPeerId *standby, GCancellable *cancellable,
+                     const InfPeerId *standby, const GPtrArray *returned, GCancellable *cancellable,
                      GAsyncReadyCallback callback, gpointer user_data)
 {
   g_autoptr (GTask) task = g_task_new (NULL, cancellable, callback, user_data);
@@ -395,7 +434,8 @@ inf_run_check_async (InfJobQueue *queue, InfJob *job, const InfSharedRun *run,
                    .project = g_strdup (inf_job_spec_get_project_dir (job->spec)),
                    .is_dependent = job->spec->after[0] != NULL,
                    .accepts_older = may_have_older_files (queue, job),
-                   .predecessors = g_ptr_array_new_with_free_func (predecessor_free),
+                   .predecessors = g_ptr_array_new_with_free_func (writer_free),
+                   .others = g_ptr_array_new_with_free_func (writer_free),
                    .paths = g_ptr_array_new () };
   g_task_set_task_data (task, self, check_free);
   if (!inf_object_is_known (&run->inputs) || run->inputs.size_bytes > INF_FILE_LIST_MAX_SIZE_BYTES)
@@ -408,7 +448,7 @@ inf_run_check_async (InfJobQueue *queue, InfJob *job, const InfSharedRun *run,
       g_task_return_error (task, error);
       return;
     }
-  list_predecessors (self, queue, job);
+  list_writers (self, queue, job, returned);
   inf_tree_download_add (self->download, &self->list);
   inf_tree_download_run_async (self->download, find_differences, cancellable, on_step_ended,
                                g_steal_pointer (&task));

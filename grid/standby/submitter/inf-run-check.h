@@ -24,6 +24,7 @@ typedef struct
 } InfRunCheck;
 
 void inf_run_check_async (InfJobQueue *queue, InfJob *job, const InfSharedRun *run,
-                          const InfPeerId *standby, GCancellable *cancellable,
-                          GAsyncReadyCallback callback, gpointer user_data);
+                          const InfPeerId *standby, const GPtrArray *returned,
+                          GCancellable *cancellable, GAsyncReadyCallback callback,
+                          gpointer user_data);
 const InfRunCheck *inf_run_check_finish (GAsyncResult *result, GError **error);

@@ -1,5 +1,6 @@
 #include "grid/standby/submitter/inf-standby-client.h"
 
+#include "common/inf-db.h"
 #include "discovery/identity/inf-node-name.h"
 #include "grid/lease/inf-lease-control.h"
 #include "grid/lease/inf-standby-note.h"
@@ -34,6 +35,7 @@
 #define CHOICE_RETRY_US (10 * G_TIME_SPAN_SECOND)
 /* After this many failures in a row, a standby is avoided for a while. */
 #define MAX_FAILURES 3
+#define MAX_FAILED_HANDBACKS 20 /* with errors that may pass */
 #define AVOID_US (5 * G_TIME_SPAN_MINUTE)
 #define MAX_RELEASE_WAIT_US (5 * G_TIME_SPAN_SECOND)
 #define MAX_ANNOUNCEMENT_US (30 * G_TIME_SPAN_SECOND)
@@ -77,6 +79,7 @@ struct _InfStandbyClient
   gint64 step_began_us;
   gint64 next_step_us;
   guint n_failures;
+  guint n_failed_handbacks;
   GHashTable *avoided;    /* InfPeerId → Avoidance */
   InfStandbyNeed refusal; /* why the last choice has found nobody */
   gint64 releasing_us;    /* since when a job is being released, or 0 */
@@ -250,9 +253,8 @@ static InfStandbyView *
 make_view (InfStandbyClient *self)
 {
   bool is_confirmed = is_ready (self);
-  InfStandbyView *view = inf_standby_report_make (
-      self->copier->survey, &self->away,
-      is_confirmed ? self->contact->status.available_ucredits : G_MAXUINT64);
+  InfStandbyView *view = inf_standby_report_make (self->copier->survey, &self->away,
+                                                  is_confirmed ? &self->contact->status : NULL);
 
   if (view->n_running + view->n_waiting == 0 && !self->handback)
     view->state = INF_STANDBY_IDLE;
@@ -309,12 +311,16 @@ stop_handback (InfStandbyClient *self)
   g_clear_object (&self->handback);
 }
 
-/* No step may be running. */
+/* No step may be running. @has_quit: whether it is the standby that wants this */
 static void
-forget_standby (InfStandbyClient *self)
+forget_standby (InfStandbyClient *self, bool has_quit)
 {
-  bool is_status_current = self->contact && inf_standby_contact_is_recent (self->contact);
+  InfExpectedBill expected = INF_BILL_UNKNOWN;
 
+  if (has_quit)
+    expected = INF_BILL_BELIEVED;
+  else if (self->contact && inf_standby_contact_is_recent (self->contact))
+    expected = INF_BILL_REPORTED;
   stop_handback (self);
   if (self->contact)
     {
@@ -322,12 +328,13 @@ forget_standby (InfStandbyClient *self)
       g_signal_handlers_disconnect_by_data (self->contact, self);
     }
   g_clear_object (&self->contact);
-  inf_prepayment_give_up (self->prepayment, is_status_current);
+  inf_prepayment_give_up (self->prepayment, expected);
   inf_queue_copier_forget (self->copier);
   g_hash_table_remove_all (self->job_ids);
   self->confirmed = (InfObject){ 0 };
   self->epoch = 0;
   self->n_failures = 0;
+  self->n_failed_handbacks = 0;
   save (self);
 }
 
@@ -346,7 +353,7 @@ on_forgotten (InfStandbyContact *contact, InfStandbyClient *self)
   if (self->step)
     g_cancellable_cancel (self->step);
   else
-    forget_standby (self);
+    forget_standby (self, true);
 }
 
 static void
@@ -464,7 +471,7 @@ on_chosen (GObject *source, GAsyncResult *result, gpointer user_data)
       return;
     }
   self->refusal = INF_NEED_NONE;
-  forget_standby (self);
+  forget_standby (self, false);
   update_survey (self, true);
   inf_prepayment_pay_async (self->prepayment, &chosen->id, self->copier->survey->cost_ucredits,
                             self->step, on_first_paid, self);
@@ -596,10 +603,16 @@ on_handed_back (InfHandback *handback, const GError *error, InfStandbyClient *se
   stop_handback (self);
   if (error)
     self->next_step_us = g_get_monotonic_time () + RETRY_US;
-  if (error && !inf_error_is_unreachable (error) && ++self->n_failures >= MAX_FAILURES)
+  /* The standby has the only copy of the results, so no fault of this node may give it up. */
+  bool is_its_fault = error && !inf_error_is_unreachable (error)
+                      && error->code != INF_ERROR_TOO_LARGE && !inf_db_is_disk_full ();
+  self->n_failed_handbacks = error ? self->n_failed_handbacks + is_its_fault : 0;
+  if (is_its_fault
+      && self->n_failed_handbacks
+             >= (inf_handback_error_is_final (error) ? MAX_FAILURES : MAX_FAILED_HANDBACKS))
     {
       avoid (self, &self->contact->id, error);
-      forget_standby (self);
+      forget_standby (self, false);
     }
   wake (self);
 }
@@ -619,6 +632,8 @@ serve_standby (InfStandbyClient *self)
 {
   const InfQueueSurvey *survey = self->copier->survey;
   const InfStandbyStatus *status = &self->contact->status;
+  /* Until it has confirmed that it has no jobs, it may run some that were cancelled. */
+  bool is_empty = g_hash_table_size (self->job_ids) == 0 || self->n_failures >= MAX_FAILURES;
   bool is_outdated = !has_copy (self) || survey->stamp.full != self->confirmed_stamp.full;
 
   if (status->has_acted && self->epoch == 0)
@@ -626,8 +641,8 @@ serve_standby (InfStandbyClient *self)
       self->handback = inf_handback_start (self->queue, &self->contact->id, self->job_ids);
       g_signal_connect (self->handback, "ended", G_CALLBACK (on_handed_back), self);
     }
-  else if (survey->n_wanted == 0 && survey->leases->len == 0 && !survey->is_releasing)
-    forget_standby (self);
+  else if (survey->n_wanted == 0 && survey->leases->len == 0 && is_empty)
+    forget_standby (self, !status->is_willing);
   else if (survey->n_wanted > 0 && inf_prepayment_is_due (self->prepayment, survey->cost_ucredits))
     {
       /* The note expires with the lease. */
@@ -708,9 +723,10 @@ on_timer (gpointer user_data)
                                                         > G_TIME_SPAN_SECOND);
   update_survey (self, false);
   take_step (self);
-  /* A former standby must keep its leases open while they are being read. */
-  bool has_former = (!self->contact && (self->step || survey->leases->len > 0))
-                    || inf_prepayment_close_former (self->prepayment);
+  /* Closing a standby's last lease deletes its copy, and ends the runs that it pays. */
+  bool must_stay_open
+      = !self->prepayment->lease && (self->contact || self->step || survey->leases->len > 0);
+  bool has_former = must_stay_open || inf_prepayment_close_former (self->prepayment);
 
   g_autoptr (InfStandbyView) view = inf_standby_client_describe (self);
   g_autoptr (GBytes) encoded = inf_message_encode (&inf_standby_view_type, view);
@@ -732,10 +748,18 @@ on_timer (gpointer user_data)
   return G_SOURCE_CONTINUE;
 }
 
+static bool
+is_withheld (InfStandbyClient *self, const char *id)
+{
+  if (!g_hash_table_contains (self->job_ids, id) || !is_returning (self))
+    return false;
+  return !self->handback || inf_handback_withholds (self->handback, id);
+}
+
 static gboolean
 on_withheld (InfJobDriver *driver, InfStandbyClient *self)
 {
-  return g_hash_table_contains (self->job_ids, driver->job->id_text) && is_returning (self);
+  return is_withheld (self, driver->job->id_text);
 }
 
 static gboolean
@@ -745,7 +769,7 @@ on_commit (InfArray *array, const InfBatch *batch, guint n_tasks, InfStandbyClie
   InfSurveyedJob *job = inf_queue_survey_lookup (self->copier->survey, id);
   gint64 now_us = g_get_monotonic_time ();
 
-  if (g_hash_table_contains (self->job_ids, id) && is_returning (self))
+  if (is_withheld (self, id))
     return !self->handback || !inf_handback_knows_run (self->handback, batch->run);
   if (!job || !job->copy || !inf_surveyed_job_is_wanted (job) || self->is_away)
     return job && job->has_dependents && self->copier->is_reading;

@@ -1,6 +1,7 @@
 #include "grid/standby/submitter/inf-standby-report.h"
 
-/* A job needs credits for at least this long. */
+#include "grid/lease/inf-price.h"
+
 #define MIN_FUNDED_S 60
 
 /* @jobs: (element-type InfJob): finished ones */
@@ -32,9 +33,9 @@ inf_away_report_clear (InfAwayReport *self)
   g_clear_pointer (&self->failed, g_ptr_array_unref);
 }
 
-/* The maximum cost is for the dearest hosts, so this errs on the side of a warning. */
-static bool
-lacks_credits (const InfJob *job, guint64 available_ucredits)
+/* Returns what the first minute of the job's next run costs on the dearest hosts. */
+static guint64
+estimate_start (const InfJob *job)
 {
   const guint64 one_credit = 1000000;
   gint64 time_us = (gint64)job->spec->time_limit_us;
@@ -43,8 +44,7 @@ lacks_credits (const InfJob *job, guint64 available_ucredits)
   guint64 needed_ucredits = job->max_cost_ucredits / MAX (total_s, 1)
                             * MIN (MIN_FUNDED_S, MAX (time_us / G_USEC_PER_SEC, 1));
 
-  return !inf_job_get_run (job)
-         && available_ucredits < MIN (needed_ucredits, inf_job_get_unspent_ucredits (job));
+  return inf_job_get_run (job) ? 0 : MIN (needed_ucredits, inf_job_get_unspent_ucredits (job));
 }
 
 static void
@@ -61,15 +61,16 @@ add_away (InfStandbyView *view, const InfAwayReport *away)
 
 /**
  * inf_standby_report_make:
- * @available_ucredits: what the standby can spend, or %G_MAXUINT64 if that is not known yet
+ * @status: (nullable): of a standby whose copy is current
  *
  * Returns: (transfer full): a view without the standby's state and name
  */
 InfStandbyView *
 inf_standby_report_make (const InfQueueSurvey *survey, const InfAwayReport *away,
-                         guint64 available_ucredits)
+                         const InfStandbyStatus *status)
 {
   InfStandbyView *view = inf_record_new (&inf_standby_view_type);
+  guint64 needed_ucredits = 0;
 
   for (guint i = 0; i < survey->jobs->len; i++)
     {
@@ -83,8 +84,16 @@ inf_standby_report_make (const InfQueueSurvey *survey, const InfAwayReport *away
         view->n_running++;
       else
         view->n_waiting++;
-      if (inf_surveyed_job_is_wanted (surveyed) && lacks_credits (job, available_ucredits))
-        need = INF_NEED_CREDITS;
+      if (status && inf_surveyed_job_is_wanted (surveyed))
+        {
+          guint64 start_ucredits = estimate_start (job);
+
+          needed_ucredits = inf_ucredits_add (needed_ucredits, start_ucredits);
+          if (status->lacks_space)
+            need = INF_NEED_SPACE;
+          else if (start_ucredits > 0 && needed_ucredits > status->available_ucredits)
+            need = INF_NEED_CREDITS;
+        }
       if (need == INF_NEED_NONE)
         continue;
       if (view->n_needs < INF_STANDBY_VIEW_MAX_NAMES)

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "grid/standby/inf-standby-protocol.h"
 #include "grid/standby/submitter/inf-queue-survey.h"
 
 /**
@@ -18,4 +19,4 @@ void inf_away_report_add (InfAwayReport *self, const GPtrArray *jobs);
 void inf_away_report_clear (InfAwayReport *self);
 
 InfStandbyView *inf_standby_report_make (const InfQueueSurvey *survey, const InfAwayReport *away,
-                                         guint64 available_ucredits);
+                                         const InfStandbyStatus *status);

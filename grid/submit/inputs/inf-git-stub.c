@@ -26,7 +26,7 @@ static const InfField stub_fields[] = {
   { "folder", INF_STRING (Stub, folder) },
   { "commit", INF_STRING (Stub, commit), .flags = INF_FIELD_NULLABLE },
   { "branch", INF_STRING (Stub, branch), .flags = INF_FIELD_NULLABLE },
-  { "depth", INF_UINT32 (Stub, depth) },
+  { "depth", INF_UINT32 (Stub, depth), .max = PATH_MAX / 2 },
 };
 
 const InfRecordType inf_git_stub_type = { "git stub", INF_FIELDS (Stub, stub_fields) };

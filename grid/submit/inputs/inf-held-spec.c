@@ -77,7 +77,7 @@ inf_held_spec_lacks_essentials (const InfJobSpec *spec)
 
   return !g_str_equal (existing->program, spec->program)
          || existing->commands->len != spec->commands->len
-         || inf_job_spec_is_array (existing) != inf_job_spec_is_array (spec);
+         || inf_held_spec_lists_tasks_later (existing) != inf_held_spec_lists_tasks_later (spec);
 }
 
 /* Removes the programs, inputs and tasks that an earlier job may still create. Blocks. */

@@ -23,6 +23,8 @@
 #include <unistd.h>
 
 #define MAX_SKIPPED 100
+/* Their files are outside the quota of a standby. */
+#define MAX_DETACHED_STUBS 1000
 /* This many inputs are cached however small they are. */
 #define MIN_CACHED_FILES 500
 
@@ -802,6 +804,7 @@ inf_job_snapshot_detach (InfJobSnapshot *snapshot, const char *content_dir, GErr
 
   for (guint i = 0; i < G_N_ELEMENTS (lists); i++)
     inf_set_strv (lists[i], g_new0 (char *, 1));
+  g_ptr_array_set_size (snapshot->git_stubs, MIN (snapshot->git_stubs->len, MAX_DETACHED_STUBS));
   g_ptr_array_set_size (snapshot->large_files, 0);
   g_ptr_array_set_size (snapshot->folders, 0);
   g_ptr_array_set_size (snapshot->old_lists, 0);

@@ -360,10 +360,8 @@ paid_time_over (InfRun *run, guint64 funded_us)
 
   if (run->state != INF_JOB_RUNNING || run->outcome != INF_JOB_OUTCOME_NONE)
     return;
-  /* The credits that have run out are another node's, if the run is foreign. */
-  gboolean may_get_credits
-      = inf_job_pauses_for_credits (run->job) || (run->is_foreign && !inf_run_is_batch (run));
-  run->outcome = lacks_credits && may_get_credits ? INF_JOB_OUTCOME_RETRY : INF_JOB_OUTCOME_FAILED;
+  run->outcome = lacks_credits && inf_run_pauses_for_credits (run) ? INF_JOB_OUTCOME_RETRY
+                                                                   : INF_JOB_OUTCOME_FAILED;
   const InfCause time_limit = inf_run_describe_time_limit (run);
   if (lacks_credits)
     inf_run_set_cause (run, INF_ERROR_NO_CREDITS,

@@ -220,6 +220,7 @@ void inf_run_set_keeper (InfRun *run, const InfPeerId *keeper, GBytes *checkpoin
 gboolean inf_run_is_active (const InfRun *run);
 char *inf_run_get_array_id (const InfRun *run);
 gboolean inf_run_is_batch (const InfRun *run);
+gboolean inf_run_pauses_for_credits (const InfRun *run);
 gboolean inf_run_is_detached (const InfRun *run);
 gboolean inf_run_waits_for_outputs (const InfRun *run);
 InfJobHost *inf_run_get_host (const InfRun *run, const InfPeerId *peer_id);

@@ -69,6 +69,12 @@ check_run (gpointer record, GError **error)
   const InfLeaseTerms *first = inf_shared_run_get_terms (self, 0);
   gsize size_bytes = self->positions ? g_bytes_get_size (self->positions) : 0;
 
+  InfPeerId payer;
+
+  /* Otherwise the run could take the calls that are meant for another node's. */
+  inf_peer_id_of_key (&first->submitter, &payer);
+  if (!inf_owned_id_belongs_to (first->job_id, &payer))
+    return inf_field_reject (error, "'leases' must have a job id of their payer");
   if (size_bytes % sizeof (guint32) != 0
       || MAX (self->n_allowed, self->n_prior) > size_bytes / sizeof (guint32))
     return inf_field_reject (error, "'positions' must list all of the run's tasks");

@@ -9,7 +9,11 @@
  *  - A call about this node's own lease goes to the host.
  *  - So does one about a foreign lease. The host knows its readers only until it restarts, so the
  *    client shows its ticket whenever the host does not know the lease, and then repeats the call.
- *  - A call about a kept lease goes to the standby that keeps it. */
+ *  - A call about a kept lease goes to the standby that keeps it.
+ *  - A lease that its host no longer has may be kept by a standby that has not said so yet. The
+ * call then waits for that. */
+
+#define KEEPER_POLL_MS 200
 
 typedef struct
 {
@@ -17,6 +21,7 @@ typedef struct
   gpointer request;
   guint timeout_ms;
   gboolean has_shown_ticket;
+  gboolean is_for_keeper;
 } Call;
 
 static void
@@ -66,13 +71,51 @@ forget_own_cause (const InfRpcMethod *method, gpointer reply)
 
 static void send_call (GTask *task);
 
+static gboolean
+awaits_keeper (InfLeaseClient *self, const InfRpcMethod *method)
+{
+  gboolean is_awaited = FALSE;
+
+  if (!self->is_kept && inf_kept_lease_find_method (method))
+    g_signal_emit_by_name (self, "awaits-keeper", &is_awaited);
+  return is_awaited;
+}
+
+static void
+send_again (gpointer user_data)
+{
+  g_autoptr (GTask) task = user_data;
+
+  send_call (task);
+}
+
+/* @error: (transfer full) */
+static void
+fail (GTask *task, GError *error)
+{
+  InfLeaseClient *self = g_task_get_source_object (task);
+  const Call *call = g_task_get_task_data (task);
+  gboolean has_new_keeper = self->is_kept && !call->is_for_keeper;
+
+  if (inf_error_is_not_found (error) && (has_new_keeper || awaits_keeper (self, call->method)))
+    {
+      g_error_free (error);
+      g_timeout_add_once (KEEPER_POLL_MS, send_again, g_object_ref (task));
+    }
+  else
+    g_task_return_error (task, error);
+}
+
 static void
 on_admitted (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (GTask) task = user_data;
+  GError *error = NULL;
 
-  if (inf_lease_client_take_reply (task, result, NULL))
+  if (inf_rpc_call_finish (result, NULL, &error))
     send_call (task);
+  else
+    fail (task, error);
 }
 
 static void
@@ -94,7 +137,7 @@ on_replied (GObject *source, GAsyncResult *result, gpointer user_data)
     }
   if (!inf_error_is_not_found (error) || !self->ticket || self->is_kept || call->has_shown_ticket)
     {
-      g_task_return_error (task, g_steal_pointer (&error));
+      fail (task, g_steal_pointer (&error));
       return;
     }
   call->has_shown_ticket = TRUE;
@@ -107,7 +150,7 @@ static void
 send_call (GTask *task)
 {
   InfLeaseClient *self = g_task_get_source_object (task);
-  const Call *call = g_task_get_task_data (task);
+  Call *call = g_task_get_task_data (task);
   const InfRpcMethod *method
       = self->is_kept ? inf_kept_lease_find_method (call->method) : call->method;
 
@@ -117,6 +160,7 @@ send_call (GTask *task)
                                "the job is no longer running on %s", self->host_name);
       return;
     }
+  call->is_for_keeper = self->is_kept;
   inf_rpc_call_with_timeout_async (self->context->links, inf_lease_client_get_source_id (self),
                                    method, call->request, call->timeout_ms,
                                    g_task_get_cancellable (task), on_replied, g_object_ref (task));
@@ -131,8 +175,9 @@ inf_lease_client_rpc_async (InfLeaseClient *client, const InfRpcMethod *method,
                             gpointer user_data)
 {
   guint timeout_ms = method->timeout_ms + extra_timeout_ms;
-  gboolean is_direct
-      = !client->is_foreign && !client->is_kept && !inf_job_context_is_guest (client->context);
+  gboolean is_direct = !client->is_foreign && !client->is_kept
+                       && !inf_job_context_is_guest (client->context)
+                       && !awaits_keeper (client, method);
 
   if (is_direct)
     {

@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "discovery/identity/inf-owned-id.h"
+#include "grid/lease/inf-kept-lease.h"
 #include "grid/submit/plan/inf-job-planner.h"
 
 #include <string.h>
@@ -41,6 +42,8 @@ inf_lease_client_class_init (InfLeaseClientClass *klass)
                 G_TYPE_NONE, 1, G_TYPE_STRING);
   g_signal_new ("replied", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
                 G_TYPE_NONE, 3, G_TYPE_POINTER, G_TYPE_POINTER, G_TYPE_POINTER);
+  g_signal_new ("awaits-keeper", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_BOOLEAN, 0);
   g_signal_new ("refuses-outputs", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL,
                 NULL, G_TYPE_BOOLEAN, 1, G_TYPE_POINTER);
 }
@@ -358,7 +361,15 @@ inf_lease_client_set_duration_async (InfLeaseClient *client, gint64 duration_us,
   memcpy (extension->lease_id, inf_lease_client_get_lease_id (client), sizeof extension->lease_id);
   extension->duration_us = duration_us;
   g_task_set_task_data (task, extension, g_free);
-  inf_lease_client_call (task, &inf_method_lease_extend, extension, on_duration_set);
+  if (!client->is_foreign)
+    {
+      inf_lease_client_call (task, &inf_method_lease_extend, extension, on_duration_set);
+      return;
+    }
+  InfPeerId payer;
+  inf_peer_id_of_key (&inf_lease_get_terms (client->lease)->submitter, &payer);
+  inf_rpc_call_async (client->context->links, &payer, &inf_method_standby_extend, extension,
+                      cancellable, on_duration_set, task);
 }
 
 static void

@@ -22,6 +22,7 @@ G_DECLARE_FINAL_TYPE (InfLeaseClient, inf_lease_client, INF, LEASE_CLIENT, GObje
  * the call failed and the values are unknown
  * `replied` (const InfRpcMethod *method, gpointer request, gpointer reply): a call of
  * inf_lease_client_rpc_async() has succeeded, and its caller is about to get the reply
+ * `awaits-keeper`: returns whether a standby may have the lease's results
  * `refuses-outputs` (InfTree *files): returns whether there is no space for these
  * `payment-failed` (char *reason): a voucher cannot be recorded, so the job must end
  */

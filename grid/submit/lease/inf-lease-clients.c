@@ -369,12 +369,23 @@ on_progress (InfLeaseClient *client, InfLeaseClients *self)
   inf_lease_clients_report_progress (self, NULL);
 }
 
+static gboolean
+awaits_keeper (InfLeaseClients *self)
+{
+  InfRunDriver *driver = self->driver;
+
+  return driver->run->state <= INF_JOB_COLLECTING && !driver->is_suspended
+         && inf_job_driver_is_withheld (driver->job_driver);
+}
+
 /* @client: (transfer full): replaces any client for the same host */
 void
 inf_lease_clients_add (InfLeaseClients *self, InfLeaseClient *client)
 {
   g_signal_connect_object (client, "payment-failed", G_CALLBACK (on_payment_failed), self, 0);
   g_signal_connect_object (client, "usage", G_CALLBACK (on_usage), self, 0);
+  g_signal_connect_object (client, "awaits-keeper", G_CALLBACK (awaits_keeper), self,
+                           G_CONNECT_SWAPPED);
   g_signal_connect_object (client, "progress", G_CALLBACK (on_progress), self, 0);
   g_hash_table_replace (self->clients, inf_peer_id_copy (inf_lease_client_get_host_id (client)),
                         client);

@@ -297,7 +297,7 @@ inf_active_job_start_run (InfActiveJob *self, InfRun *run, InfPlan *plan)
     g_ptr_array_add (hosts, make_job_host (self, plan->hosts->pdata[i]));
   inf_run_set_plan (run, hosts, plan->funded_us);
   /* Hosts accept only an id of the node that pays. */
-  if (inf_job_context_is_guest (self->driver->context) && !inf_run_is_batch (run))
+  if (inf_job_context_is_guest (self->driver->context))
     inf_owned_id_generate (inf_keypair_get_peer_id (self->driver->context->keypair),
                            run->public_id);
   inf_job_driver_handle (self->driver, &(InfJobEvent){ .type = INF_JOB_EVENT_PLANNED, .run = run });

@@ -115,7 +115,10 @@ commit (const Extension *extension, GError **error)
 {
   InfLedger *ledger = extension->extender->driver->context->ledger;
 
-  if (!inf_funding_reserve (ledger, extension->clients, get_extended_funding_us (extension), error))
+  /* The standby has paid for a foreign run. */
+  if (!extension->run->is_foreign
+      && !inf_funding_reserve (ledger, extension->clients, get_extended_funding_us (extension),
+                               error))
     return FALSE;
   raise_limit (extension);
   inf_funding_renew_vouchers (extension->run, extension->clients);
@@ -182,9 +185,6 @@ prepare (Extension *extension, GError **error)
 
   extension->run = inf_record_ref (run);
   extension->clients = g_ptr_array_new_with_free_func (g_object_unref);
-  if (run->is_foreign)
-    return inf_error_set (error, INF_ERROR_REFUSED,
-                          "this attempt was started by your standby, so its time limit is fixed");
   for (guint i = 0; i < run->hosts->len; i++)
     {
       const InfJobHost *host = run->hosts->pdata[i];
@@ -195,8 +195,9 @@ prepare (Extension *extension, GError **error)
       g_ptr_array_add (extension->clients, g_object_ref (client));
     }
   g_autoptr (GError) shortage = NULL;
-  if (inf_funding_can_reserve (self->driver->context->ledger, extension->clients,
-                               get_extended_funding_us (extension), &shortage))
+  if (run->is_foreign
+      || inf_funding_can_reserve (self->driver->context->ledger, extension->clients,
+                                  get_extended_funding_us (extension), &shortage))
     return TRUE;
   g_autoptr (InfCause) forecast = inf_job_planner_forecast_credits (self->driver->context);
   g_autofree char *outlook = forecast && shortage->code == INF_ERROR_NO_CREDITS
