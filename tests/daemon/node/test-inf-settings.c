@@ -1,5 +1,6 @@
 #include "common/inf-error.h"
 #include "daemon/node/inf-settings-file.h"
+#include "libinfinity/views/inf-standby-view.h"
 
 #include <glib/gstdio.h>
 #include <string.h>
