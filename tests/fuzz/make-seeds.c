@@ -26,6 +26,8 @@
 #include "grid/lease/inf-price.h"
 #include "grid/lease/inf-voucher.h"
 #include "grid/software/inf-manifest.h"
+#include "grid/standby/guest/inf-guest.h"
+#include "grid/standby/submitter/inf-standby-client.h"
 #include "libinfinity/spec/inf-file-list.h"
 #include "tests/grid/lease/inf-market-fixture.h"
 
@@ -649,6 +651,97 @@ write_job_messages (void)
   write_job_message (&inf_object_type, &prepare->program);
 }
 
+static void
+write_standby_record (const InfRecordType *type, gconstpointer record)
+{
+  g_autoptr (GBytes) bytes = inf_message_encode (type, record);
+  g_autofree char *name = g_strdelimit (g_strdup (type->name), " ", '-');
+  g_autoptr (GError) error = NULL;
+
+  inf_record_unref (inf_message_decode (type, bytes, &error));
+  g_assert_no_error (error);
+  write_seed ("standby-records", name, bytes);
+}
+
+/* Returns: (transfer none): a new item of the list @name of @type, which is @list */
+static gpointer
+add_item (const InfRecordType *type, const char *name, GPtrArray *list)
+{
+  gpointer item = inf_record_new (inf_record_find_field (type, name)->record);
+
+  g_ptr_array_add (list, item);
+  return item;
+}
+
+static void
+write_standby_jobs (void)
+{
+  static const guint32 positions[] = { 0, 1 };
+  static const guint8 tasks[] = { 0, 0, INF_COPIED_TASK_DONE };
+  g_autoptr (InfLease) lease = fixture_lease (333);
+  InfKeptRun *kept = inf_record_new (&inf_kept_run_type);
+  InfSharedRun *run = &kept->shared;
+  InfSharedLease *shared = add_item (&inf_shared_run_type, "leases", run->leases);
+
+  g_bytes_unref (shared->signed_lease);
+  shared->signed_lease = g_bytes_ref (inf_lease_get_bytes (lease));
+  run->limit_us = run->funded_us = G_TIME_SPAN_MINUTE;
+  run->positions = g_bytes_new_static (positions, sizeof positions);
+  run->n_allowed = 2;
+  run->inputs = (InfObject){ { { 1 } }, 100 };
+  add_item (&inf_kept_run_type, "leases", kept->leases);
+  write_standby_record (&inf_shared_run_type, run);
+  write_standby_record (&inf_kept_run_type, kept);
+
+  g_autoptr (GPtrArray) runs = g_ptr_array_new ();
+  g_ptr_array_add (runs, run);
+  write_standby_record (&inf_run_list_type, &(InfRunList){ runs });
+
+  g_autoptr (InfJobSpec) spec = inf_job_spec_new (INF_PROGRAM_OWN, "/home/a/solve");
+  g_autoptr (InfJobFindings) findings = inf_job_findings_new ();
+  inf_set_string (&spec->array, g_strdup ("1-3"));
+  findings->n_tasks = sizeof tasks;
+  g_autoptr (GBytes) encoded_spec = inf_message_encode (&inf_job_spec_stored_type, spec);
+  g_autoptr (GBytes) encoded_findings = inf_message_encode (&inf_job_findings_type, findings);
+  g_autoptr (GBytes) states = g_bytes_new_static (tasks, sizeof tasks);
+  const InfJobCopy job = { { 1 },       "sweep-1",    encoded_spec,    encoded_findings,
+                           run->inputs, .attempt = 1, .tasks = states, .runs = runs };
+  write_standby_record (&inf_job_copy_type, &job);
+  inf_record_unref (kept);
+}
+
+static void
+write_standby_messages (void)
+{
+  const InfObject object = { { { 1 } }, 100 };
+  g_autoptr (InfKeypair) submitter = fixture_keypair (1);
+  g_autoptr (InfLease) lease = fixture_lease (333);
+  g_autoptr (GBytes) note
+      = inf_standby_note_sign (submitter, &(InfPeerId){ { 2 } }, G_TIME_SPAN_DAY);
+  g_autoptr (InfQueueCopy) queue = inf_record_new (&inf_queue_copy_type);
+  GBytes *signed_lease = inf_lease_get_bytes (lease);
+
+  inf_record_list_add (queue->jobs, &inf_object_type, &object);
+  inf_record_list_add (queue->leases, &inf_lease_name_type, &(InfLeaseName){ { { 2 } }, { 3 } });
+  write_standby_record (&inf_queue_copy_type, queue);
+  write_standby_record (&inf_guest_record_type, &(InfGuestRecord){ .lease = signed_lease,
+                                                                   .note = note,
+                                                                   .copy = object,
+                                                                   .n_jobs = 1,
+                                                                   .leases = queue->leases,
+                                                                   .epoch = 2 });
+  write_standby_record (
+      &inf_standby_record_type,
+      &(InfStandbyRecord){ .lease = signed_lease, .job_ids = (char *[]){ "a", NULL } });
+  write_standby_record (&inf_standby_offer_type, &(InfStandbyOffer){ TRUE, 1, 2 });
+  write_standby_record (&inf_standby_sync_type, &(InfStandbySync){ TRUE });
+  write_standby_record (&inf_standby_status_type,
+                        &(InfStandbyStatus){ TRUE, TRUE, object, 1, 2, 3, 4, 5 });
+  write_standby_record (&inf_standby_put_type, &(InfStandbyPut){ object, note, 1 });
+  write_standby_record (&inf_standby_runs_type, &(InfStandbyRuns){ object, 1 });
+  write_standby_record (&inf_standby_bill_type, &(InfStandbyBill){ 1 });
+}
+
 int
 main (int argc, char **argv)
 {
@@ -683,5 +776,7 @@ main (int argc, char **argv)
   write_pair_record ();
   write_lease ();
   write_job_messages ();
+  write_standby_jobs ();
+  write_standby_messages ();
   return 0;
 }

@@ -4,7 +4,7 @@ fuzz_grid_dep = declare_dependency(
   dependencies: gossip_dep)
 
 executable('make-seeds', 'make-seeds.c',
-  dependencies: [fuzz_grid_dep, registry_dep, dht_dep, grid_chat_dep, grid_lease_dep],
+  dependencies: [fuzz_grid_dep, registry_dep, dht_dep, grid_chat_dep, grid_standby_dep],
   build_by_default: false)
 
 # There is one target for each decoder of untrusted data: fuzz-NAME.c, with its inputs in
@@ -60,6 +60,7 @@ fuzz_targets = {
   'slurm-options': common_dep,
   'software-manifest': grid_detect_dep,
   'standby': grid_lease_dep,
+  'standby-records': grid_standby_dep,
   'task-csv': grid_submit_dep,
   'task-form': grid_job_dep,
   'tcp-syn': grid_sandbox_dep,

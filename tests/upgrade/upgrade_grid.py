@@ -22,7 +22,8 @@ SUBMIT = f'env -i HOME={HOME} INFINITY_HOME={STATE_DIR} "$0" submit {JOB}'
 # Only stored and signed data, the handshake and gossip must work between releases. These are none of them.
 TRANSIENT = re.compile(r"""method\ (?!gossip$).* | (?!lease\ prepare\ request$).*\ (request|reply|offer)
     | chat\ (?!entry$|message$|profile$).* | DHT\ (?!item$).* | lease\ (?!prepare\ request$).* | (registry|slot)\ .*
-    | job\ (heartbeat|network\ header|reference) | kind\ 3[01] | object\ id | transfer\ progress""", re.VERBOSE)
+    | job\ (heartbeat|network\ header|reference) | kind\ 3[01] | object\ id | transfer\ progress
+    | standby(\ (bill|put|runs|status|sync))?""", re.VERBOSE)
 
 
 def select_stable(messages):
@@ -38,6 +39,7 @@ def describe_messages(messages):
                      for path in (HERE.parents[1] / folder).rglob("*.c") if path.parent.name != "sandbox")
     kinds = dict.fromkeys(re.findall(
         r"inf_(?:(?:message|signed)_(?:en|de)code|secret_file_\w+_record) \([^&;]*&(\w+_type)\b", source), "t")
+    kinds.update(dict.fromkeys(re.findall(r"inf_(?:stored_record|standby_store)_\w+ \([^;]*?&(\w+_type)\b", source), "t"))
     methods = re.findall(r"const InfRpcMethod (\w+)\s+=", source)
     kinds.update(dict.fromkeys(methods, "m"))
     symbols = [(name, int(address, 16)) for address, name in re.findall(r"^(\w+) [dDrR] (\w+)$", run(["nm", program]), re.M)]
