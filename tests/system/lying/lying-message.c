@@ -359,10 +359,31 @@ mutate_value (const Place *at, GVariant *value)
     }
 }
 
+/* Replaces the first occurrence of the value "old" with the value "new", which has the same size.
+ */
+static GBytes *
+substitute (const char *site, GBytes *bytes)
+{
+  g_autoptr (GBytes) old = lying_plan_get_value ("old");
+  g_autoptr (GBytes) new = lying_plan_get_value ("new");
+  gsize size;
+  const char *data = g_bytes_get_data (bytes, &size);
+
+  if (!old || !new || size == 0)
+    return NULL;
+  const char *found = memmem (data, size, g_bytes_get_data (old, NULL), g_bytes_get_size (old));
+  if (!found || !lying_plan_take (site, "substitute"))
+    return NULL;
+  char *changed = g_memdup2 (data, size);
+  g_assert_cmpuint (g_bytes_get_size (new), ==, g_bytes_get_size (old));
+  memcpy (changed + (found - data), g_bytes_get_data (new, NULL), g_bytes_get_size (new));
+  return g_bytes_new_take (changed, size);
+}
+
 GBytes *
 lying_message_mutate (const char *site, GBytes *bytes)
 {
-  return mutate_bytes (&(Place){ site, "", &unknown_field }, bytes);
+  return substitute (site, bytes) ?: mutate_bytes (&(Place){ site, "", &unknown_field }, bytes);
 }
 
 GVariant *

@@ -13,7 +13,8 @@
  *   planned/SITE/LIE/  the node tells this lie every time
  *   possible/SITE/LIE  while possible/ exists, the node lists every lie that it could have told
  *   relayed            the bytes that the node has relayed to dialing nodes
- *   stall              stalled messages are held while this file exists */
+ *   stall              stalled messages are held while this file exists
+ *   values/NAME        a value that the test has chosen for a lie */
 
 static char *
 build_path (const char *name, const char *site, const char *lie)
@@ -52,6 +53,17 @@ lying_plan_take (const char *site, const char *format, ...)
     return FALSE;
   g_message ("lie: %s/%s", site, lie);
   return TRUE;
+}
+
+/* Returns: (transfer full) (nullable): the value, followed by a NUL that its size does not count */
+GBytes *
+lying_plan_get_value (const char *name)
+{
+  g_autofree char *path = build_path ("values", name, NULL);
+  char *data;
+  gsize size;
+
+  return g_file_get_contents (path, &data, &size, NULL) ? g_bytes_new_take (data, size) : NULL;
 }
 
 gboolean

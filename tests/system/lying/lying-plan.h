@@ -9,5 +9,6 @@
 gboolean lying_plan_covers (const char *site);
 gboolean lying_plan_take (const char *site, const char *format, ...) G_GNUC_PRINTF (2, 3);
 GError *lying_plan_take_error (const char *site);
+GBytes *lying_plan_get_value (const char *name);
 gboolean lying_plan_is_stalling (void);
 void lying_plan_record (const guint8 *data, gsize size);

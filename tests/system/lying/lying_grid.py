@@ -2,6 +2,7 @@
 
 import collections
 import concurrent.futures
+import contextlib
 import itertools
 import json
 import os
@@ -10,6 +11,7 @@ import random
 import re
 import subprocess
 import sys
+import threading
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "bench"))
@@ -46,14 +48,8 @@ class LyingGrid(Lab):
 
     def _prepare(self):
         self.files = pathlib.Path(self.directory)
-        build = pathlib.Path(self.infinity).parents[1]
         for host in self.hosts:
-            node = [build / "daemon/infinityd"] if host in HONEST else [
-                "env", f"LYING_DIR={self.files}", f"INFINITY_LIBEXEC_DIR={build}/grid",
-                build / "tests/system/lying/lying-node"]
-            with open(self.files / f"{host}.log", "wb") as log:
-                self._nodes[host] = subprocess.Popen(self.command(host, *node), stdin=subprocess.DEVNULL,
-                                                     stdout=log, stderr=log)
+            self.spawn_node(host)
         for host in self.hosts:
             self.await_success(host, 'test -S "$INFINITY_HOME/bus"')
             # Jobs that wait for a timeout must leave slots for the next ones.
@@ -108,13 +104,24 @@ class LyingGrid(Lab):
             is_met = condition()
             for host, node in self._nodes.items():
                 assert node is None or node.poll() is None, f"the node on {host} exited with {node.returncode}"
-            for action in [action for action in self._actions if action.done()]:
-                self._actions.remove(action)
-                action.result()
+            self._reap_actions()
             if is_met:
                 return
             assert time.monotonic() < deadline, f"timed out waiting until {description}"
             time.sleep(interval_s)
+
+    def _reap_actions(self):
+        if threading.current_thread() is not threading.main_thread():
+            return
+        for action in [action for action in self._actions if action.done()]:
+            self._actions.remove(action)
+            action.result()
+
+    def poll_at_most(self, condition, timeout_s):
+        """For a condition that a lie may prevent. Returns whether it is met."""
+        deadline = time.monotonic() + timeout_s
+        self.poll(lambda: condition() or time.monotonic() > deadline, "the time is up")
+        return condition()
 
     def await_success(self, host, script):
         self.poll(lambda: self.shell(host, script).returncode == 0, f"'{script}' succeeds on {host}")
@@ -126,6 +133,15 @@ class LyingGrid(Lab):
 
     def await_actions(self):
         self.poll(lambda: not self._actions, "all commands have ended")
+
+    def spawn_node(self, host):
+        build = pathlib.Path(self.infinity).parents[1]
+        node = [build / "daemon/infinityd"] if host in HONEST else [
+            "env", f"LYING_DIR={self.files}", f"INFINITY_LIBEXEC_DIR={build}/grid",
+            build / "tests/system/lying/lying-node"]
+        with open(self.files / f"{host}.log", "ab") as log:
+            self._nodes[host] = subprocess.Popen(self.command(host, *node), stdin=subprocess.DEVNULL,
+                                                 stdout=log, stderr=log)
 
     def stop_node(self, host):
         """LeakSanitizer checks the node as it exits."""
@@ -147,6 +163,21 @@ class LyingGrid(Lab):
         (self.files / "planned" / site).mkdir(parents=True, exist_ok=True)
         for lie in lies:
             (self.files / "planned" / site / lie).touch()
+
+    @contextlib.contextmanager
+    def insisting(self, site, lie, **values):
+        """Tells `lie` at every opportunity, with these bytes as its values. It must be told at least once."""
+        path, told = self.files / "planned" / site / lie, f"lie: {site}/{lie}"
+        n_before = self.read_log(LIAR).count(told)
+        (self.files / "values").mkdir(exist_ok=True)
+        for name, value in values.items():
+            (self.files / "values" / name).write_bytes(value)
+        path.mkdir(parents=True)
+        yield
+        path.rmdir()
+        for name in values:
+            (self.files / "values" / name).unlink()
+        assert self.read_log(LIAR).count(told) > n_before, f"{site}/{lie} was not told"
 
     def insist(self, action, site, lie):
         """Tells the same lie until `action` ends, so that retrying does not help. Returns its result."""
@@ -248,3 +279,29 @@ class LyingGrid(Lab):
                 self._swept.add(site)
                 if lies := self._choose(site, possible, n_lies):
                     self.tell(action, site, lies, site in required)
+
+    def sweep_together(self, action, sites, n_actions):
+        """For a slow `action` that retries its steps: plans a lie at each site at once, and then the next ones.
+        The lies about a field come first. With --slow or --only, this is sweep()."""
+        if self.options.slow or self.options.only:
+            self.sweep(action, sites, is_costly=True)
+            return
+        possible = self._discover(action, sites, 0)
+        lies = {site: sorted(self._choose(site, possible[site], self.options.lies), key=lambda lie: lie[0] != ".")
+                for site in sites}
+        planned, n_told = {}, 0
+        for _ in range(n_actions):
+            planned = planned or {site: lies[site].pop(0) for site in sites if lies[site]}
+            for site, lie in planned.items():
+                self.plan(site, lie)
+            began = time.monotonic()
+            self._run_until_lie(action, lambda: False)
+            self.release_stalled()
+            told = [site for site in planned if not self.list_planned(site)]
+            for site in told:
+                print(f"# {time.monotonic() - began:5.1f} s {site}/{planned.pop(site)}", flush=True)
+            n_told += len(told)
+            for site, lie in planned.items():
+                (self.files / "planned" / site / lie).unlink(missing_ok=True)
+            planned = planned if told else {}
+        assert n_told > 0, f"no lie was told at {sites}"

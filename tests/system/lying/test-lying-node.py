@@ -7,6 +7,7 @@ import os
 import random
 
 from lying_grid import HONEST, LIAR, LyingGrid, one_at_a_time
+from lying_standby import guest, guest_guards, standby, standby_guards
 
 STEP_S = 2
 CLOCK_TOLERANCE_S = 0.5
@@ -15,7 +16,7 @@ RUN = "infinity run --quiet --no-software --time-limit 20s --memory 256M --max-p
 SUBMIT = RUN.replace("infinity run", "infinity submit")
 LEASE_METHODS = "lease.request lease.prepare lease.check lease.pay lease.follow lease.stop lease.outputs lease.close"
 # The other roles cover the sites that this excludes.
-JOB_SITES = r"(?!datagram|value|.* (dht\.|registry\.|grid\.|account\.|chat|gossip))"
+JOB_SITES = r"(?!datagram|value|object|.* (dht\.|registry\.|grid\.|account\.|chat|gossip))"
 
 
 def calls(direction, methods):
@@ -438,7 +439,7 @@ def check_honest_nodes(grid):
 def main():
     roles = {role.__name__: role
              for role in (host, submitter, prepaid, suspension, array, direct, replica, supernode, chat, member,
-                          relay, regressions)}
+                          relay, regressions, standby, guest, standby_guards, guest_guards)}
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build_dir")
     parser.add_argument("role", choices=roles)
