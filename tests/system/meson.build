@@ -461,6 +461,8 @@ test('grid-sleep', find_program('test-sleep.py'), args: meson.project_build_root
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 600, depends: grid_programs, priority: 1)
 test('grid-week', find_program('test-week.py'), args: meson.project_build_root(), suite: 'slow',
   protocol: 'tap', env: test_env, timeout: 900, depends: [grid_programs, grid_clock])
+test('grid-standby-week', find_program('test-standby-week.py'), args: meson.project_build_root(),
+  suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 900, depends: grid_programs)
 
 test('grid-random-faults',
   executable('test-grid-random-faults', 'test-grid-random-faults.c', dependencies: grid_fixture_dep),
