@@ -29,7 +29,7 @@ list_state_times (const InfJobStatus *status,
 static guint64
 get_spent_ucredits (const InfJob *job, const GArray *shares, const InfPeerId *host)
 {
-  guint64 sum = 0;
+  guint64 sum = inf_job_get_repaid_ucredits (job, host);
 
   if (shares->len == 0)
     return host ? inf_job_get_spent_on_ucredits (job, host) : inf_job_get_spent_ucredits (job);

@@ -203,6 +203,7 @@ drop (Return *item, const char *reason)
           g_autoptr (InfJobHost) host = inf_shared_run_make_host (
               shared, i, inf_gossip_get_membership (self->context->gossip));
 
+          host->repaid_ucredits = host->spent_ucredits;
           inf_job_add_cost (item->job, host);
         }
       inf_job_note_adopted (item->job, lease_id);

@@ -60,6 +60,35 @@ inf_job_get_spent_on_ucredits (const InfJob *job, const InfPeerId *peer_id)
   return sum;
 }
 
+/* Returns what a standby has paid to @peer_id, or to all hosts if that is %NULL. This node's ledger
+ * has only the sum for all jobs. */
+guint64
+inf_job_get_repaid_ucredits (const InfJob *job, const InfPeerId *peer_id)
+{
+  guint64 sum = 0;
+
+  for (guint i = 0; i < job->past_hosts->len; i++)
+    {
+      const InfJobHost *host = job->past_hosts->pdata[i];
+
+      if (!peer_id || inf_peer_id_equal (&host->peer_id, peer_id))
+        sum += host->repaid_ucredits;
+    }
+  for (guint i = 0; i < job->runs->len; i++)
+    {
+      const InfRun *run = job->runs->pdata[i];
+
+      for (guint k = 0; run->is_foreign && k < run->hosts->len; k++)
+        {
+          const InfJobHost *host = run->hosts->pdata[k];
+
+          if (!peer_id || inf_peer_id_equal (&host->peer_id, peer_id))
+            sum += host->spent_ucredits;
+        }
+    }
+  return sum;
+}
+
 /* Returns the rate of @host, or its mean over the paid time if other attempts had other rates. */
 guint64
 inf_job_get_mean_rate_ucredits (const InfJob *job, const InfJobHost *host)
@@ -291,6 +320,7 @@ add_batch_host (InfJob *job, const InfJobHost *host, guint batch)
       InfJobHost *total = inf_job_host_get_total (job->past_hosts, host);
 
       total->spent_ucredits += host->spent_ucredits;
+      total->repaid_ucredits += host->repaid_ucredits;
       total->price_ucredits = host->price_ucredits;
     }
 }
@@ -307,6 +337,8 @@ inf_job_take_cost (InfJob *job, InfRun *run)
       /* Only a held lease is needed, and these would fill the record after many runs. */
       g_clear_pointer (&host->signed_lease, g_bytes_unref);
       g_clear_pointer (&host->ticket, g_bytes_unref);
+      if (run->is_foreign)
+        host->repaid_ucredits = host->spent_ucredits;
       if (inf_run_is_batch (run))
         add_batch_host (job, host, run->batch.number);
       else

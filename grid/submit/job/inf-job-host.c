@@ -25,6 +25,7 @@ static const InfField fields[] = {
   { "gpu-model", INF_STRING (InfJobHost, gpu_model),
     .flags = INF_FIELD_NULLABLE | INF_FIELD_OPTIONAL },
   { "ticket", INF_BYTES (InfJobHost, ticket), .flags = INF_FIELD_NULLABLE | INF_FIELD_OPTIONAL },
+  { "repaid", INF_UINT64 (InfJobHost, repaid_ucredits), .flags = INF_FIELD_OPTIONAL },
 };
 
 void

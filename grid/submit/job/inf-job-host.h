@@ -90,6 +90,7 @@ typedef struct
   InfJobFault fault;
   guint64 spent_ucredits;
   guint64 promised_ucredits;
+  guint64 repaid_ucredits; /* the part of a past cost that a standby has paid */
   guint attempt;
   guint run_number;
   char *address;

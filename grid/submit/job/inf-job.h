@@ -191,6 +191,7 @@ gboolean inf_job_is_near_time_limit (const InfJob *job);
 GPtrArray *inf_job_handle (InfJob *job, gint64 now_us, gint64 unix_us, const InfJobEvent *event);
 
 guint64 inf_job_get_spent_ucredits (const InfJob *job);
+guint64 inf_job_get_repaid_ucredits (const InfJob *job, const InfPeerId *peer_id);
 guint64 inf_job_get_spent_on_ucredits (const InfJob *job, const InfPeerId *peer_id);
 guint64 inf_job_get_mean_rate_ucredits (const InfJob *job, const InfJobHost *host);
 guint64 inf_job_spec_quote (const InfJobSpec *spec, guint64 rate_ucredits, gint64 time_us);
