@@ -104,7 +104,10 @@ class Lab:
 
     def control(self, action, *arguments):
         """Runs `infinity lab ACTION` on this lab."""
-        return run([self.infinity, "lab", action, "--name", self.name, *arguments])
+        output = run([self.infinity, "lab", action, "--name", self.name, *arguments])
+        if action == "boot":
+            self.pids = {host["name"]: host["pid"] for host in json.loads(self.control("status", "--json"))}
+        return output
 
     def command(self, host, *command):
         """Returns a command line that runs `command` in a host through `infinity lab exec`."""

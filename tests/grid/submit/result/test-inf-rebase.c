@@ -47,7 +47,8 @@ check_case (const Case *test, InfStore *store)
   g_autoptr (InfTree) outputs = inf_tree_new ();
   g_autoptr (GError) error = NULL;
   const InfObject output = put (store, pins, test->output);
-  const InfRebase rebase = { "rows", put (store, pins, test->from), put (store, pins, test->to),
+  char path[] = "rows";
+  const InfRebase rebase = { path, put (store, pins, test->from), put (store, pins, test->to),
                              strlen (test->to) > strlen (test->from) };
 
   inf_record_list_add (rebases, &inf_rebase_type, &rebase);
