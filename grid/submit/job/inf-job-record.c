@@ -245,13 +245,6 @@ inf_job_pauses_for_credits (const InfJob *job)
   return inf_job_is_prepaid (job) && inf_job_spec_resumes (job->spec);
 }
 
-/* Likewise for a run. The credits of a foreign one were another node's. */
-gboolean
-inf_run_pauses_for_credits (const InfRun *run)
-{
-  return inf_job_pauses_for_credits (run->job) || (run->is_foreign && !inf_run_is_batch (run));
-}
-
 /* Returns the part of an array's tasks that have ended, or -1 if it has no tasks yet. */
 double
 inf_job_get_task_progress (const InfJob *job)

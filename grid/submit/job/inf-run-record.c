@@ -321,3 +321,10 @@ inf_run_set_keeper (InfRun *run, const InfPeerId *keeper, GBytes *checkpoint)
   g_bytes_unref (run->kept_checkpoint);
   run->kept_checkpoint = checkpoint ? g_bytes_ref (checkpoint) : NULL;
 }
+
+/* Like inf_job_pauses_for_credits(). The credits of a foreign run were another node's. */
+gboolean
+inf_run_pauses_for_credits (const InfRun *run)
+{
+  return inf_job_pauses_for_credits (run->job) || (run->is_foreign && !inf_run_is_batch (run));
+}
