@@ -59,7 +59,15 @@ print_active_jobs (InfClient *client)
     inf_terminal_message ("Stopping running jobs: %s", stopped->str);
   if (prepaid->len)
     inf_terminal_message ("These jobs keep running on their hosts: %s", prepaid->str);
-  if (n_waiting)
+
+  g_autoptr (InfStandbyView) standby = n_waiting ? inf_client_fetch_standby (jobs) : NULL;
+  if (standby && standby->state == INF_STANDBY_READY)
+    inf_terminal_message ("Your standby, %s, takes over.", standby->name);
+  else if (standby && standby->state != INF_STANDBY_RETURNING && *standby->name)
+    inf_terminal_message ("Your standby, %s, takes over the jobs that it has a copy of. The rest "
+                          "will resume when infinityd starts again.",
+                          standby->name);
+  else if (n_waiting)
     inf_terminal_message ("%u job%s resume when infinityd starts again.", n_waiting,
                           n_waiting == 1 ? " will" : "s will");
 }
@@ -344,7 +352,7 @@ const InfCommand inf_commands_daemon[] = {
     .examples = "infinity daemon start",
     .run = run_start },
   { .name = "daemon stop",
-    .summary = "Stop infinityd and the jobs that need it; queued jobs resume later",
+    .summary = "Stop infinityd and the jobs that need it; a standby takes over the queue",
     .examples = "infinity daemon stop",
     .run = run_stop },
   { .name = "daemon enable",

@@ -92,3 +92,6 @@ const InfRpcMethod inf_method_standby_runs
  * are deleted. It fails with #INF_ERROR_BUSY until the standby has settled with its hosts. */
 const InfRpcMethod inf_method_standby_close
     = { "standby.close", &inf_lease_ref_type, &inf_standby_bill_type, TIMEOUT_MS, INF_RPC_DURABLE };
+
+/* Tells a submitter that its standby is no longer willing, so that it syncs at once. */
+const InfRpcMethod inf_method_standby_withdraw = { "standby.withdraw", NULL, NULL, TIMEOUT_MS };

@@ -79,6 +79,9 @@ extern const InfRpcMethod inf_method_standby_offer, inf_method_standby_lease,
     inf_method_standby_pay, inf_method_standby_put, inf_method_standby_sync,
     inf_method_standby_runs, inf_method_standby_close;
 
+/* The call from a standby to its submitter. */
+extern const InfRpcMethod inf_method_standby_withdraw;
+
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfStandbyOffer, inf_record_unref)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfStandbyStatus, inf_record_unref)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfStandbyRuns, inf_record_unref)

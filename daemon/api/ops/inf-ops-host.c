@@ -45,7 +45,8 @@ check_standby (InfNode *node, GVariant *policy, GError **error)
   if (g_str_equal (name, INF_STANDBY_AUTO) || g_str_equal (name, INF_STANDBY_NONE))
     return TRUE;
   if (!inf_node_name_resolve (account->membership, name, &id, &reason))
-    return inf_error_set (error, INF_ERROR_INVALID, "invalid standby: %s", reason->message);
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "the standby must be 'auto', 'none' or a node: %s", reason->message);
 
   const InfMember *member
       = account->membership ? inf_membership_lookup (account->membership, &id) : NULL;

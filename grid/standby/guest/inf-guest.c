@@ -427,6 +427,9 @@ dismiss (InfGuest *self)
 void
 inf_guest_set_terms (InfGuest *self, const InfGuestTerms *terms)
 {
+  if (self->terms.is_welcome && !terms->is_welcome)
+    inf_rpc_call_async (self->services.context->links, &self->record->id,
+                        &inf_method_standby_withdraw, NULL, NULL, NULL, NULL);
   self->terms = *terms;
   if (self->queue)
     inf_run_recorder_set_quota (self->queue->recorder, terms->quota_bytes);

@@ -828,17 +828,42 @@ load (InfStandbyClient *self)
     g_hash_table_add (self->job_ids, g_strdup (*id));
 }
 
+static void
+on_withdrawn (InfRpcCall *call, gpointer request, gpointer client_ref)
+{
+  g_autoptr (InfStandbyClient) self = g_weak_ref_get (client_ref);
+
+  if (self && !self->is_away && self->contact
+      && inf_peer_id_equal (inf_rpc_get_peer_id (call), &self->contact->id))
+    {
+      inf_standby_contact_doubt (self->contact);
+      wake (self);
+    }
+  inf_rpc_return (call, NULL);
+}
+
+static void
+free_weak_ref (gpointer ref)
+{
+  g_weak_ref_clear (ref);
+  g_free (ref);
+}
+
 /* Create it before @queue resumes its jobs. It uses no standby until it is told to. */
 InfStandbyClient *
 inf_standby_client_new (InfJobQueue *queue, InfStandbyStore *store)
 {
   InfStandbyClient *self = g_object_new (INF_TYPE_STANDBY_CLIENT, NULL);
+  GWeakRef *ref = g_new (GWeakRef, 1);
 
   self->queue = g_object_ref (queue);
   self->context = inf_job_queue_get_context (queue);
   self->store = inf_standby_store_ref (store);
   self->copier = inf_queue_copier_new (queue);
   load (self);
+  g_weak_ref_init (ref, self);
+  inf_rpc_add_handler (self->context->links, &inf_method_standby_withdraw, on_withdrawn, ref,
+                       free_weak_ref);
   g_signal_connect_object (self->prepayment, "lease-changed", G_CALLBACK (on_lease_changed), self,
                            0);
   g_signal_connect_object (self->copier->survey->folders, "changed", G_CALLBACK (wake), self,

@@ -51,6 +51,14 @@ inf_standby_contact_stop (InfStandbyContact *self)
   g_clear_object (&self->call);
 }
 
+/* Makes the last status count no longer, until the next sync has replaced it. */
+void
+inf_standby_contact_doubt (InfStandbyContact *self)
+{
+  inf_standby_contact_stop (self);
+  self->has_failed = true;
+}
+
 /* Returns whether the standby cannot have taken over since its last status. */
 bool
 inf_standby_contact_is_recent (InfStandbyContact *self)

@@ -37,6 +37,7 @@ struct _InfStandbyContact
 
 InfStandbyContact *inf_standby_contact_new (InfJobContext *context, const InfPeerId *id);
 void inf_standby_contact_stop (InfStandbyContact *self);
+void inf_standby_contact_doubt (InfStandbyContact *self);
 void inf_standby_contact_poll (InfStandbyContact *self, bool is_watched);
 void inf_standby_contact_note_status (InfStandbyContact *self, const InfStandbyStatus *status);
 void inf_standby_contact_leave (InfStandbyContact *self, GAsyncReadyCallback callback,
