@@ -381,7 +381,7 @@ on_checked (GObject *source, GAsyncResult *result, gpointer user_data)
     end (self, error);
   else if (!can_adopt (active))
     return;
-  else if (!check)
+  else if (error)
     drop (item, error->message);
   else
     adopt (item, active, check);
