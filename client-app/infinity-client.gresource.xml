@@ -9,6 +9,7 @@
     <file preprocess="xml-stripblanks" alias="inf-job-row.ui">jobs/inf-job-row.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-node-card.ui">jobs/inf-node-card.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-gallery.ui">jobs/inf-gallery.ui</file>
+    <file preprocess="xml-stripblanks" alias="inf-gallery-viewer.ui">jobs/inf-gallery-viewer.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-client-jobs.ui">jobs/inf-client-jobs.ui</file>
     <file preprocess="xml-stripblanks">inf-client-settings.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-client-submit.ui">submit/inf-client-submit.ui</file>

@@ -30,7 +30,7 @@ struct _InfGallery
   GtkEditable *filter;
   InfOutputView *tiles;
   InfOutputView *rows;
-  GtkWindow *viewer;
+  GtkWindow *viewer; /* NULL while it is closed; see do_help() in inf-application.c */
   AdwBin *preview;
 };
 
@@ -42,6 +42,8 @@ is_same_file (gconstpointer a, gconstpointer b)
   return inf_output_item_compare (a, b) == 0;
 }
 
+static void create_viewer (InfGallery *self);
+
 /* Output files come from other people's nodes, so they open in the app's own viewer. */
 static void
 view_file (InfGallery *self, InfOutputItem *file)
@@ -50,6 +52,8 @@ view_file (InfGallery *self, InfOutputItem *file)
   const char *task = file->view->task;
   g_autofree char *title = g_strjoin (" · ", file->view->name, *task ? task : NULL, NULL);
 
+  if (!self->viewer)
+    create_viewer (self);
   g_set_object (&self->viewed, file);
   adw_bin_set_child (self->preview,
                      inf_preview_new (file, inf_output_item_open,
@@ -121,6 +125,33 @@ static void
 save_viewed (InfGallery *self)
 {
   save_file (self, self->viewed);
+}
+
+static gboolean
+on_viewer_closed (InfGallery *self)
+{
+  self->viewer = NULL;
+  self->preview = NULL;
+  return FALSE;
+}
+
+static void
+create_viewer (InfGallery *self)
+{
+  g_autoptr (GtkBuilder) builder = gtk_builder_new ();
+  GtkBuilderScope *scope = gtk_builder_get_scope (builder);
+  g_autoptr (GError) error = NULL;
+
+  gtk_builder_cscope_add_callback (scope, view_previous);
+  gtk_builder_cscope_add_callback (scope, view_next);
+  gtk_builder_cscope_add_callback (scope, save_viewed);
+  gtk_builder_cscope_add_callback (scope, on_viewer_key);
+  gtk_builder_cscope_add_callback (scope, on_viewer_closed);
+  gtk_builder_set_current_object (builder, G_OBJECT (self));
+  gtk_builder_add_from_resource (builder, "/org/infinitygrid/Client/inf-gallery-viewer.ui", &error);
+  g_assert_no_error (error);
+  self->viewer = GTK_WINDOW (gtk_builder_get_object (builder, "viewer"));
+  self->preview = ADW_BIN (gtk_builder_get_object (builder, "preview"));
 }
 
 static void
@@ -198,13 +229,7 @@ inf_gallery_class_init (InfGalleryClass *klass)
                                                "/org/infinitygrid/Client/inf-gallery.ui");
   gtk_widget_class_bind_template_child (widget_class, InfGallery, heading);
   gtk_widget_class_bind_template_child (widget_class, InfGallery, filter);
-  gtk_widget_class_bind_template_child (widget_class, InfGallery, viewer);
-  gtk_widget_class_bind_template_child (widget_class, InfGallery, preview);
   gtk_widget_class_bind_template_callback (widget_class, on_filter_changed);
-  gtk_widget_class_bind_template_callback (widget_class, view_previous);
-  gtk_widget_class_bind_template_callback (widget_class, view_next);
-  gtk_widget_class_bind_template_callback (widget_class, on_viewer_key);
-  gtk_widget_class_bind_template_callback (widget_class, save_viewed);
 }
 
 static InfOutputView *

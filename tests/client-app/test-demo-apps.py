@@ -122,6 +122,7 @@ def run_projects(lab, client, steps):
         client.wait_shows("python (3 files, ")
         assert not client.shows("Number of Nodes")
         assert submit(lab, client, asks=True) == "sim.py-1"
+        client.ask_for_closed_window()
         lab.on("oak", "job", "wait", "sim.py-1")
         assert (folder / "out.txt").read_text() == "python"
         assert [host["slots"] for host in lab.json_on("oak", "job", "show", "sim.py-1")["usage"]] == [1]
@@ -182,6 +183,7 @@ def fix_the_sweep(lab, client, steps):
         find_window("images/02.png")
         run("xdotool", "key", "Escape")
         client.wait("no large view", lambda: not client.find("Next File"))
+        client.ask_for_closed_window()
         client.bring_to_front()
         lab.on("oak", "job", "cancel", name)
     with steps.step("the broken sweep shows its error"):
