@@ -412,7 +412,7 @@ test_newer_peer (void)
   grid_assert_prints_on (grid, "elm", "await 'infinity peers 2>&1 | grep cannot'",
                          "*oak until that node*");
   grid_assert_prints_on (grid, "elm", "infinity status", "*cannot work with oak*");
-  grid_assert_prints_on (grid, "elm", "await 'infinity jobs | grep waiting'",
+  grid_assert_prints_on (grid, "elm", "await 'infinity jobs 2>/dev/null | grep waiting'",
                          "*waiting for oak; runs an older release*");
   grid_refused (grid, 125, "update this node", "oak", "run", "--host", "elm", "--no-software",
                 "/bin/true", NULL);

@@ -163,7 +163,7 @@ test_queued_job_gives_the_reason (void)
   grid_must (grid, "elm", "host", "set", "--max-time", "30s", NULL);
   grid_assert_prints (grid,
                       "id=$(infinity submit -q --time-limit 61s /bin/true)\n"
-                      "await 'infinity jobs | grep -q \"queued.*30 s, but 61 s\"'\n"
+                      "await 'infinity jobs 2>/dev/null | grep -q \"queued.*30 s, but 61 s\"'\n"
                       "infinity job cancel $id",
                       "Cancelled job *");
   remove_max_time ();

@@ -30,7 +30,7 @@ strand (const char *name, const char *options)
   grid_must (grid, "oak", "daemon", "stop", NULL);
   g_assert_true (inf_lab_request_host (grid->lab, "cut", "elm", NULL, 0, NULL));
   grid_restart_with_clocks (grid, "oak");
-  grid_assert_prints (grid, "await 'infinity jobs | grep \"not seen\"'",
+  grid_assert_prints (grid, "await 'infinity jobs 2>/dev/null | grep \"not seen\"'",
                       "*waiting for elm, not seen since *:??\n");
 }
 
