@@ -210,7 +210,7 @@ def wait_for_several(grid):
     for status in 0, 3, 4:
         grid.type(f"infinity submit --no-software --name ends{status} /bin/sh -c 'exit {status}'")
     printed = grid.type("infinity job wait ends0-1 ends3-1 ends4-1 ends0-1 2>&1", status=3)
-    expect(printed.count("Job ends"), 4)
+    expect(printed.count("Job ends"), 3)  # each job once
     assert printed.index("Job ends0-1") < printed.index("\n\nWaiting for job ends3-1.") < printed.index("Job ends3-1"), printed
     grid.type("infinity job wait ends0-1 ends0-1")
     refusal = grid.type("infinity job wait ends0-1 absent 2>&1", status=125)
