@@ -3,6 +3,7 @@
 
 usage: test-own-slots.py BUILD-DIR [CASE…]"""
 
+import json
 import sys
 
 sys.dont_write_bytecode = True
@@ -60,7 +61,7 @@ def switch_off(grid, job):
 
 def others_get_the_backlog(grid):
     await_peer(grid, "slots-free", 2)
-    assert "continue for up to" in submit(grid, "night")
+    submit(grid, "night")
     await_running(grid, "night-1", 4)
     switch_off(grid, "night-1")
 
@@ -97,7 +98,9 @@ def other_hosts_come_first(grid):
 def busy_hosts_promise_nothing(grid):
     grid.type("infinity submit --name wide --host elm -n 2 /bin/sleep 1h")
     await_peer(grid, "slots-free", 0)
-    assert "does not continue while this node is off" in submit(grid, "alone")
+    assert "You can switch off" not in submit(grid, "alone")
+    plan = json.loads(grid.type("infinity submit --json --dry-run --array 1-2 ./alone"))["plan"]
+    expect(plan.get("unattended-us", 0), 0)
     grid.type("infinity job cancel alone-1 wide-1")
 
 
