@@ -113,7 +113,9 @@ test_old_results_are_removed (void)
                                        "infinity status 2>&1 | grep Results",
                       "Deleted 1 result, 4 MiB.\ndeleted-1\noffline-1\n");
   grid_assert_prints (
-      grid, GRID_WITH_CLOCKS "infinity job rm --older-than 5d; infinity jobs --all --columns name",
+      grid,
+      GRID_WITH_CLOCKS
+      "infinity job rm --older-than 5d; infinity jobs --all --columns name 2>/dev/null",
       "Removed 2 jobs.\nNAME\nqueued-1\ndeleted-1\n");
 }
 
