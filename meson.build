@@ -47,6 +47,13 @@ secret_dep = dependency('libsecret-1', required: get_option('apps'))
 has_apps = gtk_dep.found() and adwaita_dep.found() and secret_dep.found()
 threads_dep = dependency('threads')
 math_dep = cc.find_library('m')
+gcrypt_dep = dependency('libgcrypt', version: '>= 1.10')
+static_gcrypt_deps = [cc.find_library('gcrypt', static: true, required: false),
+  cc.find_library('gpg-error', static: true, required: false)]
+has_cipher = host_machine.cpu_family() == 'x86_64' and static_gcrypt_deps[0].found() and static_gcrypt_deps[1].found()
+if not has_cipher
+  warning('encrypted direct sockets need x86-64 and a static libgcrypt; MPI between hosts will be slower')
+endif
 
 add_project_arguments(
   '-D_GNU_SOURCE',

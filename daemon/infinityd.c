@@ -133,17 +133,9 @@ make_state_dir (const char *state_dir, GError **error)
       g_strerror (errno));
 }
 
-/* Kernel TLS may have been loaded since the last client read the capabilities. */
-static void
-refresh_capabilities (gpointer node)
-{
-  g_signal_emit_by_name (node, "capacity-changed");
-}
-
 static void
 add_views (InfBus *bus, InfNode *node, InfWeb *web, GMainLoop *loop)
 {
-  inf_bus_set_client_func (bus, refresh_capabilities, node);
   inf_bus_add (bus, inf_bus_node_new (node, loop));
   inf_bus_add (bus, inf_bus_identity_new (node));
   inf_bus_add (bus, inf_bus_host_new (node));

@@ -35,6 +35,21 @@ infinity_opens = shared_module('infinity-opens', opens_sources,
   link_depends: opens_versions,
   install: true, install_dir: libexec_dir)
 
+seal_libraries = []
+if has_cipher
+  seal_libraries += shared_module('infinity-seal', seal_sources,
+    name_prefix: '', include_directories: root_inc, gnu_symbol_visibility: 'hidden',
+    c_args: ['-fno-sanitize=all', '-fno-stack-protector', '-U_FORTIFY_SOURCE'],
+    link_args: ['-nostdlib', '-fno-sanitize=all'],
+    install: true, install_dir: libexec_dir)
+  seal_libraries += shared_module('infinity-cipher', cipher_sources,
+    name_prefix: '', include_directories: root_inc, gnu_symbol_visibility: 'hidden',
+    dependencies: static_gcrypt_deps,
+    c_args: ['-fno-sanitize=all', '-fno-stack-protector'],
+    link_args: ['-nostdlib', '-fno-sanitize=all', '-Wl,--exclude-libs,ALL,--gc-sections'],
+    install: true, install_dir: libexec_dir)
+endif
+
 # The helper programs are built into one directory, as they are when installed.
 configure_file(input: '../packaging/apparmor/allow-namespaces.sh', output: '@PLAINNAME@', copy: true,
   install_dir: libexec_dir)
@@ -59,7 +74,7 @@ infinity_step = executable('infinity-step', step_sources, write_mark_source, '..
   install: true, install_dir: libexec_dir)
 
 infinity_tee = executable('infinity-tee', tee_sources, include_directories: root_inc,
-  c_args: static_c_args, link_args: static_link_args, pie: true, link_depends: [infinity_opens, infinity_mpi],
+  c_args: static_c_args, link_args: static_link_args, pie: true, link_depends: [infinity_opens, infinity_mpi, seal_libraries],
   install: true, install_dir: libexec_dir)
 
 infinity_add_driver = executable('infinity-add-driver', 'runtime/sandbox/infinity-add-driver.c',

@@ -49,7 +49,8 @@ add_runtime() {
   add_programs "$helpers" "$build"/{daemon/infinity-idle,grid/infinity-{sandbox,folder}} \
     "${tasks[@]}" /usr/bin/bwrap
   # These run in sandboxes, with the libraries that they find there.
-  install -s "$build"/grid/infinity-{step,tee,add-driver,gpu-test,chat-rank,mmap.so,opens.so,mpi.so} "$helpers"
+  install -s "$build"/grid/infinity-{step,tee,add-driver,gpu-test,chat-rank,mmap.so,opens.so,mpi.so,seal.so,cipher.so} "$helpers"
+  printf '%s\n' "$system"/lib{gcrypt,gpg-error}.a >>"$work/bundled" # in infinity-cipher.so
   install "$build/grid/allow-namespaces.sh" "$helpers"
   install -D -t "$runtime/gio" "$tls"
   install -D -m 644 -t "$runtime/locale/C.utf8" /usr/lib/locale/C.utf8/LC_CTYPE

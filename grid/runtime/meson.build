@@ -1,4 +1,5 @@
 subdir('preload')
+subdir('seal')
 subdir('folder')
 subdir('internet')
 subdir('sandbox')

@@ -88,8 +88,7 @@ add_missing_capabilities (GPtrArray *warnings, GPtrArray *capabilities)
 {
   /* A node hosts all jobs without these. A job that is slower for it, or that needs Open MPI on its
    * submitter, says so itself. */
-  static const char *const dispensable[]
-      = { "cgroups", "direct-sockets", "kernel-tls", "open-mpi", NULL };
+  static const char *const dispensable[] = { "cgroups", "direct-sockets", "open-mpi", NULL };
 
   for (guint i = 0; capabilities && i < capabilities->len; i++)
     {

@@ -6,8 +6,8 @@
 #include <glib/gi18n.h>
 
 const char *const inf_forward_reason_names[]
-    = { "none",   "shared-socket", "too-many", "dial-failed", "other-subnet",
-        "no-tls", "unsupported",   "refused",  NULL };
+    = { "none",   "other-transport", "shared-socket", "too-many", "dial-failed", "other-subnet",
+        "no-tls", "no-cipher",       "unsupported",   "refused",  NULL };
 
 static const InfField fields[] = {
   { "direct", INF_BOOLEAN (InfNetworkUse, has_direct) },
@@ -26,13 +26,16 @@ inf_network_use_merge (InfNetworkUse *use, InfNetworkUse other)
 }
 
 static const char *const explanations[] = {
+  [INF_FORWARD_OTHER_TRANSPORT] = N_ ("only the sockets of Open MPI and MPICH, linked dynamically, "
+                                      "can be both direct and encrypted"),
   [INF_FORWARD_SHARED_SOCKET]
   = N_ ("the program duplicated a socket or added it to epoll before connecting it"),
   [INF_FORWARD_TOO_MANY] = N_ ("the job reached the limit of direct sockets"),
   [INF_FORWARD_DIAL_FAILED] = N_ ("a direct connection failed (check the firewalls)"),
   [INF_FORWARD_OTHER_SUBNET] = N_ ("another host is in a different subnet or behind a relay"),
-  [INF_FORWARD_NO_TLS] = N_ ("kernel TLS is not loaded, and encrypted direct sockets need it (run "
-                             "'sudo modprobe tls' there)"),
+  [INF_FORWARD_NO_TLS] = N_ ("kernel TLS was not loaded"),
+  [INF_FORWARD_NO_CIPHER] = N_ ("encrypted direct sockets need an x86-64 processor with AES "
+                                "instructions, and a build with libgcrypt"),
   [INF_FORWARD_UNSUPPORTED]
   = N_ ("direct sockets are not supported (that node's status gives the reason)"),
   [INF_FORWARD_REFUSED]

@@ -38,7 +38,7 @@ node_fixture = static_library('node-fixture', 'node-fixture.c', dependencies: da
 # The helpers and the tasks are in one directory, as when they are installed.
 node_libexec = custom_target('node-libexec', output: 'libexec',
   input: [infinity_sandbox, infinity_step, infinity_tee, infinity_folder, task_programs,
-    infinity_idle, infinity_mmap, infinity_opens, infinity_mpi],
+    infinity_idle, infinity_mmap, infinity_opens, infinity_mpi, seal_libraries],
   command: ['sh', '-c', 'rm -rf "$0" && mkdir "$0" && cp "$@" "$0"', '@OUTPUT@', '@INPUT@'])
 node_env = test_env
 node_env.set('INFINITY_LIBEXEC_DIR', node_libexec.full_path())

@@ -56,6 +56,7 @@ fuzz_targets = {
   'registry': registry_dep,
   'robots': tasks_fetch_dep,
   'sandbox-message': grid_sandbox_dep,
+  'seal-reader': seal_records_dep,
   'shell-script': spec_dep,
   'slurm-options': common_dep,
   'software-manifest': grid_detect_dep,

@@ -9,6 +9,7 @@ MESON is the command that runs Meson."""
 import configparser
 import contextlib
 import os
+import platform
 import re
 import shutil
 import subprocess
@@ -20,6 +21,8 @@ PROGRAMS = ("infinity", "infinityd", "taskadd", "taskmult", "taskfetch")
 HELPERS = ("infinity-sandbox", "infinity-step", "infinity-tee", "infinity-folder", "infinity-chat-rank",
            "infinity-add-driver", "infinity-gpu-test",
            "infinity-idle", "infinity-mmap.so", "infinity-opens.so", "infinity-mpi.so", "allow-namespaces.sh")
+if platform.machine() == "x86_64":
+    HELPERS += ("infinity-seal.so", "infinity-cipher.so")
 DATA = ("share/infinity/dbus/org.infinitygrid.xml", "share/infinity/tasks/taskadd.task",
         "share/infinity/tasks/taskmult.task", "share/infinity/tasks/taskfetch.task",
         "share/man/man1/infinity.1",

@@ -73,6 +73,7 @@ def own_program(grid):
     pathlib.Path(grid.directory, "sum.c").write_text(SUM, encoding="utf-8")
     for host in ("oak", "ash"):
         expect(grid.type(host, f"mpicc.openmpi '{grid.directory}/sum.c' -o sum; infinity run -q --wait -n 3 ./sum"), "3\n")
+        expect(grid.query(host, "job show")["network"], "direct sockets, encrypted")
 
 
 def outputs(grid):
@@ -149,6 +150,7 @@ def conda(grid):
     script = "from mpi4py import MPI; print(MPI.COMM_WORLD.allreduce(1))"
     expect(grid.type("ash", f"export CONDA_PREFIX='{prefix}' PATH='{prefix}/bin':\"$PATH\";"
                             f"infinity run -q --wait -n 3 python -c '{script}'").split(), ["3"] * 3)
+    expect(grid.query("ash", "job show")["network"], "direct sockets, encrypted")
 
 
 def main():

@@ -33,7 +33,7 @@ assert_family_passes (const char *family, const char *hosts, guint n_ranks)
                                                strchr (hosts, ',') && n_ranks > 1 ? 2 : 1);
   g_autoptr (GridResult) result
       = grid_call (grid, "oak", "run", "--host", hosts, "--slots", "2", "-n", ranks, "--time-limit",
-                   TIME_LIMIT, "--unencrypted", "--name", family,
+                   TIME_LIMIT, "--name", family,
                    grid_has_shared_folder () ? "--" : "--separate-folders", program, family, NULL);
 
   g_assert_cmpint (result->status, ==, 0);
@@ -42,8 +42,8 @@ assert_family_passes (const char *family, const char *hosts, guint n_ranks)
     {
       g_autoptr (JsonNode) shown = grid_job (grid, "oak", family);
 
-      g_assert_true (g_pattern_match_simple (
-          is_direct ? "direct sockets, unencrypted" : "forwarded*", grid_text (shown, "network")));
+      g_assert_true (g_pattern_match_simple (is_direct ? "direct sockets, encrypted" : "forwarded*",
+                                             grid_text (shown, "network")));
     }
   /* An ordinary job has no discarded files. */
   g_assert_cmpstr (strstr (result->err, "Warning:"), ==, NULL);

@@ -78,10 +78,10 @@ def run_script(case, text, first="true", shell="bash", asks=()):
 
 
 def run_direct(case, arguments, first="true"):
-    """Returns the output of a job, which must use direct sockets."""
-    printed = case.type(f"{first}; infinity run -q --unencrypted --name {case.folder.name} {arguments}")
+    """Returns the output of a job, which must use encrypted direct sockets."""
+    printed = case.type(f"{first}; infinity run -q --name {case.folder.name} {arguments}")
     shown = case.type(f"infinity job show {case.folder.name}")
-    assert " direct sockets, unencrypted\n" in shown, shown
+    assert " direct sockets, encrypted\n" in shown, shown
     return printed
 
 

@@ -6,7 +6,7 @@ test('refused', find_program('test-refused.sh'), args: [refuse_namespaces, infin
 test('advice', find_program('test-advice.sh'), args: [refuse_namespaces, infinity_exe],
   suite: 'lab', env: test_env, depends: grid_programs)
 
-# These four boot a virtual machine. The first run also has to build its disk image.
+# These boot a virtual machine. The first run also has to build its disk image.
 test('service', find_program('test-service.sh'), args: meson.project_build_root(),
   suite: ['vm', 'long'], protocol: 'tap', env: test_env, timeout: 600, priority: 2,
   depends: [infinity_exe, infinityd, infinity_sandbox, infinity_step, infinity_tee, grid_payload])
@@ -14,10 +14,6 @@ test('service', find_program('test-service.sh'), args: meson.project_build_root(
 test('system-unit', find_program('test-system-unit.sh'), args: meson.project_build_root(),
   suite: ['vm', 'long'], protocol: 'tap', env: test_env, timeout: 600, priority: 2,
   depends: [demo_programs, hold_memory])
-
-test('kernel-tls', find_program('test-kernel-tls.sh'), args: meson.project_build_root(),
-  suite: ['vm', 'long'], protocol: 'tap', env: test_env, timeout: 600, priority: 2,
-  depends: [demo_programs, mpi_hello])
 
 # The portable archive cannot bundle the sanitizers.
 if host_machine.cpu_family() == 'x86_64' and not get_option('sanitize')

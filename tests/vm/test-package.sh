@@ -30,7 +30,7 @@ apt_get() { sudo DEBIAN_FRONTEND=noninteractive apt-get -y -qq -o Dpkg::Use-Pty=
 system_node() { sudo -u infinity INFINITY_HOME=/var/lib/infinity infinity "$@"; }
 no_node_runs() { ! pgrep --exact infinityd; }
 
-installs() { apt_get install "$package" && no_node_runs && [ -e /proc/net/tls_stat ]; }
+installs() { apt_get install "$package" && no_node_runs; }
 
 computes_sum() {
   seq 1000 >numbers

@@ -24,7 +24,6 @@ ip link set eth1 up
 ip address add 192.0.2.1/24 dev eth0
 modprobe -a fuse overlay
 chmod 666 /dev/fuse
-cp "$(modinfo -n tls)" /opt/
 umount /lib/modules # a mount below /usr prevents overlays
 mkdir -p /opt/build /usr/libexec/infinity /etc/infinity
 mount --bind "$1" /opt/build
@@ -39,11 +38,6 @@ SH
 joins() {
   infinity grid create lab >/dev/null && infinity grid invite | sudo tee /etc/infinity/invite >/dev/null &&
     sudo systemctl start infinity && wait_for 120 is_available
-}
-
-notices_kernel_tls() {
-  prints kernel-tls list_missing < <(system_node status --json) && sudo insmod /opt/tls.ko* &&
-    ! system_node status --json | list_missing | grep kernel-tls >&2
 }
 
 # The node tests control groups, FUSE, direct sockets and overlays when it starts.
@@ -97,10 +91,9 @@ restarts() {
     wait_for 60 system_node peers && has_all_features && grep -q memory "$group/cgroup.subtree_control"
 }
 
-echo 1..10
+echo 1..9
 install_unit >&2
 check "the system node joins a grid" joins
-check "it asks for the tls module until that is loaded" notices_kernel_tls
 check "it has control groups, shared folders, direct sockets and overlays" has_all_features
 check "it has no privileges and a read-only system" is_hardened
 check "the kernel enforces a job's memory limit" enforces_memory_limit

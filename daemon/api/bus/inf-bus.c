@@ -20,8 +20,6 @@ struct _InfBus
   GDBusServer *server;
   GPtrArray *skeletons;   /* of GDBusInterfaceSkeleton */
   GPtrArray *connections; /* of GDBusConnection */
-  GHookFunc on_client;
-  gpointer user_data;
 };
 
 static void
@@ -52,8 +50,6 @@ take_connection (GDBusServer *server, GDBusConnection *connection, gpointer user
   InfBus *bus = user_data;
   g_autoptr (GError) error = NULL;
 
-  if (bus->on_client)
-    bus->on_client (bus->user_data);
   for (guint i = 0; i < bus->skeletons->len; i++)
     if (!g_dbus_interface_skeleton_export (bus->skeletons->pdata[i], connection,
                                            INF_BUS_OBJECT_PATH, &error))
@@ -64,14 +60,6 @@ take_connection (GDBusServer *server, GDBusConnection *connection, gpointer user
   g_ptr_array_add (bus->connections, g_object_ref (connection));
   g_signal_connect (connection, "closed", G_CALLBACK (forget_connection), bus);
   return TRUE;
-}
-
-/* @func: called for each new client, before it can read any property */
-void
-inf_bus_set_client_func (InfBus *bus, GHookFunc func, gpointer user_data)
-{
-  bus->on_client = func;
-  bus->user_data = user_data;
 }
 
 gboolean

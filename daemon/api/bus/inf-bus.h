@@ -8,7 +8,6 @@ typedef struct _InfBus InfBus;
 
 InfBus *inf_bus_new (const char *socket_path, GError **error);
 void inf_bus_add (InfBus *bus, GDBusInterfaceSkeleton *skeleton);
-void inf_bus_set_client_func (InfBus *bus, GHookFunc func, gpointer user_data);
 gboolean inf_bus_has_clients (InfBus *bus);
 void inf_bus_start (InfBus *bus);
 void inf_bus_free (InfBus *bus);

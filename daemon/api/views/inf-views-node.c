@@ -16,9 +16,6 @@ inf_view_list_capabilities (InfNode *node)
       InfCapabilityView view
           = { each->name, each->works, each->found, each->purpose, each->remedy };
 
-      /* Loading this module takes effect without a restart. */
-      if (!each->works && g_str_equal (each->name, "kernel-tls") && inf_sandbox_has_kernel_tls ())
-        view = (InfCapabilityView){ each->name, TRUE, "the tls module", each->purpose, "" };
       inf_record_list_add (list, &inf_capability_view_type, &view);
     }
   return list;

@@ -307,7 +307,8 @@ make_sandbox (InfLeaseSandbox *self, const char *controls_path, const char *last
   if (self->device)
     inf_sandbox_config_set_device (config, self->device);
   config->limits = limits;
-  config->guards_sockets = guards_sockets;
+  if (guards_sockets)
+    inf_direct_sockets_configure_sandbox (config, prepare->is_unencrypted);
   InfSandbox *sandbox = inf_sandbox_new (config);
   if (self->internet)
     inf_lease_internet_attach (self->internet, sandbox, config, manifest);
@@ -372,8 +373,8 @@ inf_lease_sandbox_create (InfLeaseSandbox *self, GError **error)
     return NULL;
   if (!open_fifo (last_file_path, 0622, &self->last_file_fd, error))
     return NULL;
-  if (!self->forward_reason && !prepare->is_unencrypted && !inf_sandbox_has_kernel_tls ())
-    self->forward_reason = INF_FORWARD_NO_TLS;
+  if (!self->forward_reason && !prepare->is_unencrypted && !inf_direct_sockets_can_encrypt ())
+    self->forward_reason = INF_FORWARD_NO_CIPHER;
   gboolean is_direct
       = !self->forward_reason && prepare->participants->len > INF_SANDBOX_FIRST_HOST_INDEX;
   g_autoptr (InfSandbox) sandbox = make_sandbox (self, controls_path, last_file_path, is_direct);

@@ -204,6 +204,8 @@ static const char *const hydra_env[] = {
   /* MPICH uses UCX or libfabric between hosts. Their other transports fail in the sandbox. */
   "UCX_TLS=self,tcp",
   "FI_PROVIDER=tcp",
+  /* Encrypted direct sockets need this; see inf-seal-transport.c. */
+  "UCX_TCP_PUT_ENABLE=n",
   NULL,
 };
 

@@ -1,12 +1,10 @@
 #include "grid/runtime/net/inf-direct-sockets.h"
 
 #include "common/inf-fd.h"
+#include "common/inf-paths.h"
 #include "grid/runtime/net/inf-socket-tracker.h"
 #include "grid/runtime/sandbox/inf-sandbox-message.h"
 
-#include <linux/tls.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <sodium.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -14,9 +12,9 @@
 /* A rank calls connect(), and the sandbox's guard reports that:
  *
  * 1. The links open a TCP connection to the other host, and prove that it has arrived there.
- * 2. This side installs new keys, and sends them in `net.direct`. The other side installs them too,
- *    and queues its end at the rank that listens.
- * 3. This side passes its end to the guard.
+ * 2. This side sends new keys in `net.direct`. The other side queues its end and the keys at the
+ *    rank that listens.
+ * 3. This side passes its end and the keys to the guard. The ranks encrypt (grid/runtime/seal).
  *
  * After any failure the guard gets no socket, and makes an ordinary connection that inf-job-net.c
  * forwards. A closed port is refused instead: if it opened between the two attempts, the
@@ -26,7 +24,6 @@
 #define MAX_PENDING 256
 /* The longest pause between two retransmissions or window probes of TCP. */
 #define MAX_TCP_BACKOFF_US (120 * G_TIME_SPAN_SECOND)
-#define MAX_UNSENT_BYTES (12 * 1024)
 #define RECEIVE_BUFFER_BYTES (1024 * 1024)
 
 struct _InfDirectSockets
@@ -96,33 +93,6 @@ set_option (int fd, int level, int name, int value)
   return setsockopt (fd, level, name, &value, sizeof value) == 0;
 }
 
-static gboolean
-install_key (int fd, int direction, const guint8 secret[INF_DIRECT_KEY_BYTES])
-{
-  struct tls12_crypto_info_aes_gcm_128 info = { { TLS_1_3_VERSION, TLS_CIPHER_AES_GCM_128 } };
-
-  G_STATIC_ASSERT (sizeof info.key + sizeof info.salt + sizeof info.iv == INF_DIRECT_KEY_BYTES);
-  memcpy (info.key, secret, sizeof info.key);
-  memcpy (info.salt, secret + sizeof info.key, sizeof info.salt);
-  memcpy (info.iv, secret + sizeof info.key + sizeof info.salt, sizeof info.iv);
-  return setsockopt (fd, SOL_TLS, direction, &info, sizeof info) == 0;
-}
-
-/* Makes the kernel encrypt and authenticate all further data as TLS 1.3 records (RFC 8446, 5). */
-static gboolean
-encrypt_socket (int fd, const guint8 *send_key, const guint8 *receive_key)
-{
-  /* A non-blocking send() reports a whole record as sent even if TCP takes only part of it, and
-   * close() discards the rest. TCP checks for space only when it starts a segment, so with little
-   * unsent data each record is taken whole. */
-  if (!set_option (fd, SOL_TCP, TCP_NOTSENT_LOWAT, MAX_UNSENT_BYTES)
-      || setsockopt (fd, SOL_TCP, TCP_ULP, "tls", strlen ("tls")) < 0
-      || !install_key (fd, TLS_TX, send_key) || !install_key (fd, TLS_RX, receive_key))
-    return FALSE;
-  set_option (fd, SOL_TLS, TLS_RX_EXPECT_NO_PAD, 1); /* saves a copy, since Linux 6.0 */
-  return TRUE;
-}
-
 /* A link survives these faults by moving to another address, but a direct socket cannot. */
 static gboolean
 on_update (gpointer data)
@@ -141,6 +111,12 @@ on_update (gpointer data)
 }
 
 static void
+on_damaged (InfDirectSockets *self)
+{
+  g_signal_emit_by_name (self, "broken", &(InfCause){ INF_CAUSE_DIRECT_SOCKET_DAMAGED });
+}
+
+static void
 note_reason (InfDirectSockets *self, InfForwardReason reason)
 {
   self->use.reason = MAX (self->use.reason, reason);
@@ -148,13 +124,12 @@ note_reason (InfDirectSockets *self, InfForwardReason reason)
 
 /* Prepares this side's end of a connection for the job. */
 static gboolean
-adopt (InfDirectSockets *self, int fd, const guint8 *send_key, const guint8 *receive_key)
+adopt (InfDirectSockets *self, int fd)
 {
   /* Two ranks that both send before they read depend on buffers, and must work on every path. A
    * high SO_RCVLOWAT enlarges the receive buffer and leaves autotuning on. */
   if (!set_option (fd, SOL_SOCKET, SO_RCVLOWAT, RECEIVE_BUFFER_BYTES)
       || !set_option (fd, SOL_SOCKET, SO_RCVLOWAT, 1)
-      || (!self->is_unencrypted && !encrypt_socket (fd, send_key, receive_key))
       || !inf_socket_tracker_add (self->tracker, fd))
     {
       note_reason (self, INF_FORWARD_DIAL_FAILED);
@@ -163,6 +138,16 @@ adopt (InfDirectSockets *self, int fd, const guint8 *send_key, const guint8 *rec
   if (!self->timer)
     self->timer = g_timeout_add (UPDATE_MS, on_update, self);
   return TRUE;
+}
+
+static InfSealKeys
+pair_keys (InfDirectSockets *self, const guint8 *send_key, const guint8 *receive_key)
+{
+  InfSealKeys keys = { .are_set = !self->is_unencrypted };
+
+  memcpy (keys.send, send_key, sizeof keys.send);
+  memcpy (keys.receive, receive_key, sizeof keys.receive);
+  return keys;
 }
 
 /* Returns: (transfer full) (nullable): %NULL if the job has too many sockets */
@@ -209,6 +194,19 @@ give_up (Pending *pending, InfForwardReason reason)
   note_reason (pending->self, reason);
 }
 
+/* @fd: (transfer full): the direct socket, or -1 if the port is closed */
+static gboolean
+reply_to_guard (Pending *pending, int fd)
+{
+  const InfDirectRequest *request = &pending->request;
+  const InfSealKeys keys = pair_keys (pending->self, request->source_key, request->destination_key);
+  g_autoptr (InfSocketMessage) message = inf_socket_message_new (&inf_sandbox_keys_type, &keys);
+
+  if (fd >= 0)
+    inf_socket_message_add_fd (message, fd);
+  return inf_socket_message_send (message, pending->reply_fd, NULL);
+}
+
 static void
 on_queued_there (GObject *source, GAsyncResult *result, gpointer data)
 {
@@ -216,10 +214,9 @@ on_queued_there (GObject *source, GAsyncResult *result, gpointer data)
   g_autoptr (GError) error = NULL;
 
   if (inf_rpc_call_finish (result, NULL, &error))
-    pending->self->use.has_direct
-        |= inf_sandbox_send_descriptor (pending->reply_fd, g_steal_fd (&pending->fd));
+    pending->self->use.has_direct |= reply_to_guard (pending, g_steal_fd (&pending->fd));
   else if (inf_error_is_refused (error))
-    inf_sandbox_send_descriptor (pending->reply_fd, -1);
+    reply_to_guard (pending, -1);
   else if (g_error_matches (error, INF_ERROR, INF_ERROR_UNSUPPORTED))
     give_up (pending, INF_FORWARD_NONE); /* That host reports its reason. */
   else if (g_error_matches (error, INF_ERROR, INF_ERROR_TIMED_OUT))
@@ -241,7 +238,7 @@ on_opened (GObject *source, GAsyncResult *result, gpointer data)
     note_reason (self, INF_FORWARD_TOO_MANY);
   else if (g_error_matches (error, INF_ERROR, INF_ERROR_UNSUPPORTED))
     give_up (pending, INF_FORWARD_OTHER_SUBNET);
-  else if (error || !adopt (self, pending->fd, request->source_key, request->destination_key))
+  else if (error || !adopt (self, pending->fd))
     give_up (pending, INF_FORWARD_DIAL_FAILED);
   else
     inf_rpc_call_async (self->links, get_peer_id (self, request->header.destination_index),
@@ -256,9 +253,17 @@ on_dial (InfDirectSockets *self, InfSocketMessage *message)
 
   if (dial->peer_index > self->participants->len || self->is_forwarded[dial->peer_index])
     return;
+  if (!dial->is_registered && !self->is_unencrypted)
+    {
+      note_reason (self, INF_FORWARD_OTHER_TRANSPORT);
+      return;
+    }
   if (dial->is_shared)
-    note_reason (self, INF_FORWARD_SHARED_SOCKET);
-  Pending *pending = dial->is_shared ? NULL : pending_new (self);
+    {
+      note_reason (self, INF_FORWARD_SHARED_SOCKET);
+      return;
+    }
+  Pending *pending = pending_new (self);
   if (!pending)
     return;
   InfDirectRequest *request = &pending->request;
@@ -283,6 +288,8 @@ on_queued_here (GObject *sandbox, GAsyncResult *result, gpointer data)
   inf_autofd int local_fd = inf_sandbox_connect_finish (INF_SANDBOX (sandbox), result, &error);
 
   pending->self->use.has_direct |= local_fd >= 0;
+  if (g_error_matches (error, INF_ERROR, INF_ERROR_DENIED))
+    note_reason (pending->self, INF_FORWARD_OTHER_TRANSPORT);
   if (local_fd >= 0)
     inf_rpc_return (pending->call, NULL);
   else
@@ -305,16 +312,46 @@ inf_direct_sockets_serve (InfDirectSockets *self, InfRpcCall *call, int fd)
   if (!pending)
     inf_rpc_return_new_error (call, INF_ERROR_TOO_LARGE, "the job has too many direct sockets");
   else if (request->is_unencrypted != self->is_unencrypted
-           || header->source_index == INF_SANDBOX_SUBMITTER_INDEX
-           || !adopt (self, fd, request->destination_key, request->source_key))
+           || header->source_index == INF_SANDBOX_SUBMITTER_INDEX || !adopt (self, fd))
     inf_rpc_return_new_error (call, INF_ERROR_UNSUPPORTED, "cannot use the direct socket");
   else
     {
+      const InfDirectEnd end = { g_steal_fd (&owned_fd),
+                                 pair_keys (self, request->destination_key, request->source_key) };
+
       pending->call = call;
       inf_sandbox_connect_async (self->sandbox, header->source_index, header->source_port,
-                                 header->destination_port, g_steal_fd (&owned_fd), on_queued_here,
+                                 header->destination_port, &end, on_queued_here,
                                  g_steal_pointer (&pending));
     }
+}
+
+/* Returns whether the ranks on this machine can encrypt direct sockets. */
+gboolean
+inf_direct_sockets_can_encrypt (void)
+{
+#ifdef __x86_64__
+  g_autofree char *cipher = inf_paths_helper ("infinity-cipher.so");
+
+  /* Without these instructions, AES is slow, and its timing can reveal the key. */
+  return __builtin_cpu_supports ("aes") && g_file_test (cipher, G_FILE_TEST_EXISTS);
+#else
+  return FALSE;
+#endif
+}
+
+/* Prepares a sandbox for inf_direct_sockets_new(). */
+void
+inf_direct_sockets_configure_sandbox (InfSandboxConfig *config, gboolean is_unencrypted)
+{
+  g_autofree char *seal = inf_paths_helper ("infinity-seal.so");
+  g_autofree char *cipher = inf_paths_helper ("infinity-cipher.so");
+
+  config->guards_sockets = TRUE;
+  if (is_unencrypted)
+    return;
+  inf_sandbox_config_add_bind (config, seal, INF_SEAL_LIBRARY_PATH);
+  inf_sandbox_config_add_bind (config, cipher, INF_SEAL_CIPHER_PATH);
 }
 
 /**
@@ -339,6 +376,7 @@ inf_direct_sockets_new (InfLinks *links, InfSandbox *sandbox,
   self->grace_us = grace_us;
   self->is_forwarded = g_new0 (gboolean, participants->len + 1);
   g_signal_connect_swapped (sandbox, "dial", G_CALLBACK (on_dial), self);
+  g_signal_connect_swapped (sandbox, "damaged", G_CALLBACK (on_damaged), self);
   return self;
 }
 

@@ -16,6 +16,9 @@ G_DECLARE_FINAL_TYPE (InfDirectSockets, inf_direct_sockets, INF, DIRECT_SOCKETS,
  * `broken` (InfCause *cause): a connection cannot recover, so the job must end
  */
 
+gboolean inf_direct_sockets_can_encrypt (void);
+void inf_direct_sockets_configure_sandbox (InfSandboxConfig *config, gboolean is_unencrypted);
+
 InfDirectSockets *inf_direct_sockets_new (InfLinks *links, InfSandbox *sandbox,
                                           const guint8 job_id[INF_JOB_ID_SIZE_BYTES],
                                           guint own_index, GPtrArray *participants,

@@ -263,7 +263,7 @@ on_channel_opened (GObject *source, GAsyncResult *result, gpointer user_data)
     {
       hold_until_closed (g_steal_pointer (&request->permit), request->channel, request->member,
                          request->cancellable);
-      inf_sandbox_connect_async (sandbox, syn->peer_index, syn->peer_port, syn->own_port, -1,
+      inf_sandbox_connect_async (sandbox, syn->peer_index, syn->peer_port, syn->own_port, NULL,
                                  on_connected, g_steal_pointer (&request));
       return;
     }
@@ -271,7 +271,7 @@ on_channel_opened (GObject *source, GAsyncResult *result, gpointer user_data)
            syn->peer_index, error->message);
   /* A refusal counts too, because a submitter that has just restarted does not know the job yet. */
   if (request->timeout)
-    inf_sandbox_connect_async (sandbox, syn->peer_index, syn->peer_port, syn->own_port, -1,
+    inf_sandbox_connect_async (sandbox, syn->peer_index, syn->peer_port, syn->own_port, NULL,
                                on_connected_without_dht, g_steal_pointer (&request));
   else if (is_refusal (error))
     inf_sandbox_refuse (sandbox, syn);
@@ -445,7 +445,7 @@ on_incoming (InfLinkIncoming *incoming, gpointer user_data)
     }
   else if (member->sandbox)
     inf_sandbox_connect_async (member->sandbox, header->source_index, header->source_port,
-                               header->destination_port, -1, on_delivered, delivery);
+                               header->destination_port, NULL, on_delivered, delivery);
   else
     {
       g_set_error_literal (&error, INF_ERROR, INF_ERROR_REFUSED,

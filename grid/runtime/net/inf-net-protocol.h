@@ -2,6 +2,7 @@
 
 #include "common/record/inf-record.h"
 #include "discovery/rpc/inf-rpc.h"
+#include "grid/runtime/seal/inf-seal-protocol.h"
 #include "libinfinity/spec/inf-job-id.h"
 #include "libinfinity/spec/inf-job-spec.h"
 
@@ -45,9 +46,6 @@ typedef struct
   guint16 destination_port;
 } InfNetHeader;
 
-/* An AES-128 key and its 96-bit initialization vector. */
-#define INF_DIRECT_KEY_BYTES 28
-
 /**
  * InfDirectRequest:
  * @is_unencrypted: must agree with what the submitter has told the receiver
@@ -60,8 +58,8 @@ typedef struct
   InfNetHeader header;
   InfSocketToken token;
   gboolean is_unencrypted;
-  guint8 source_key[INF_DIRECT_KEY_BYTES];
-  guint8 destination_key[INF_DIRECT_KEY_BYTES];
+  guint8 source_key[INF_SEAL_KEY_BYTES];
+  guint8 destination_key[INF_SEAL_KEY_BYTES];
 } InfDirectRequest;
 
 extern const InfRecordType inf_participant_type, inf_net_header_type, inf_direct_request_type;

@@ -9,6 +9,9 @@ static const InfField connect_fields[] = {
   { "source", INF_UINT32 (InfSandboxConnect, src_index) },
   { "source-port", INF_UINT32 (InfSandboxConnect, src_port) },
   { "port", INF_UINT32 (InfSandboxConnect, dst_port) },
+  { "encrypted", INF_BOOLEAN (InfSandboxConnect, keys.are_set) },
+  { "send-key", INF_FIXED_BYTES (InfSandboxConnect, keys.send) },
+  { "receive-key", INF_FIXED_BYTES (InfSandboxConnect, keys.receive) },
 };
 const InfRecordType inf_sandbox_connect_type
     = { "sandbox connection", INF_FIELDS (InfSandboxConnect, connect_fields) };
@@ -18,9 +21,18 @@ static const InfField dial_fields[] = {
   { "peer-port", INF_UINT16 (InfSandboxDial, peer_port), .min = 1 },
   { "port", INF_UINT16 (InfSandboxDial, own_port), .min = 1 },
   { "shared", INF_BOOLEAN (InfSandboxDial, is_shared) },
+  { "registered", INF_BOOLEAN (InfSandboxDial, is_registered) },
 };
 const InfRecordType inf_sandbox_dial_type
     = { "sandbox dial event", INF_FIELDS (InfSandboxDial, dial_fields) };
+
+static const InfField keys_fields[] = {
+  { "encrypted", INF_BOOLEAN (InfSealKeys, are_set) },
+  { "send-key", INF_FIXED_BYTES (InfSealKeys, send) },
+  { "receive-key", INF_FIXED_BYTES (InfSealKeys, receive) },
+};
+const InfRecordType inf_sandbox_keys_type
+    = { "direct socket keys", INF_FIELDS (InfSealKeys, keys_fields) };
 
 static const InfField sockets_fields[] = {
   { "buffer-bytes", INF_UINT64 (InfSandboxSockets, buffer_bytes) },
@@ -60,6 +72,7 @@ static const InfField reply_fields[] = {
   { "id", INF_UINT32 (InfSandboxReply, id) },
   { "wait-status", INF_INT32 (InfSandboxReply, wait_status) },
   { "refused", INF_BOOLEAN (InfSandboxReply, is_refused) },
+  { "unregistered", INF_BOOLEAN (InfSandboxReply, is_unregistered) },
   { "problem", INF_STRING (InfSandboxReply, problem), .max = MAX_REASON_BYTES,
     .flags = INF_FIELD_NULLABLE | INF_FIELD_SANITIZED },
 };
@@ -82,6 +95,7 @@ const InfRecordType inf_sandbox_terminate_type = { "sandbox terminate request" }
 const InfRecordType inf_sandbox_stop_type = { "sandbox stop request" };
 const InfRecordType inf_sandbox_ready_type = { "sandbox ready event" };
 const InfRecordType inf_sandbox_terminated_type = { "sandbox terminated event" };
+const InfRecordType inf_sandbox_damage_type = { "sandbox damage event" };
 const InfRecordType inf_sandbox_descriptor_type = { "descriptor" };
 const InfRecordType inf_sandbox_lookups_type = { "sandbox lookup table" };
 
@@ -91,17 +105,10 @@ const InfRecordType *const inf_sandbox_request_types[] = {
   &inf_sandbox_stop_type, &inf_sandbox_freeze_type,  NULL,
 };
 const InfRecordType *const inf_sandbox_event_types[] = {
-  &inf_sandbox_descriptor_type,
-  &inf_sandbox_syn_type,
-  &inf_sandbox_reply_type,
-  &inf_sandbox_failure_type,
-  &inf_sandbox_dial_type,
-  &inf_sandbox_discarded_type,
-  &inf_sandbox_ready_type,
-  &inf_sandbox_terminated_type,
-  &inf_resource_use_type,
-  &inf_sandbox_lookups_type,
-  NULL,
+  &inf_sandbox_descriptor_type, &inf_sandbox_syn_type,        &inf_sandbox_reply_type,
+  &inf_sandbox_failure_type,    &inf_sandbox_dial_type,       &inf_sandbox_discarded_type,
+  &inf_sandbox_ready_type,      &inf_sandbox_terminated_type, &inf_resource_use_type,
+  &inf_sandbox_lookups_type,    &inf_sandbox_damage_type,     NULL,
 };
 
 /* Sends @fd, which it closes, over the SOCK_SEQPACKET socket @socket_fd. -1 sends none. */

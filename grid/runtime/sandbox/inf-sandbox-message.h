@@ -4,6 +4,7 @@
 #include "common/record/inf-socket-message.h"
 #include "grid/runtime/sandbox/inf-sandbox-config.h"
 #include "grid/runtime/sandbox/inf-tcp-syn.h"
+#include "grid/runtime/seal/inf-seal-protocol.h"
 #include "libinfinity/views/inf-cause.h"
 
 /* The messages between infinityd and infinity-sandbox. The daemon first sends an #InfSandboxConfig.
@@ -17,18 +18,20 @@ typedef struct
   guint src_index;
   guint src_port;
   guint dst_port;
+  InfSealKeys keys; /* of the direct socket */
 } InfSandboxConnect;
 
 #define INF_SANDBOX_MAX_DIRECT_SOCKETS 4096
 
 /* A rank is connecting to another host. The message carries a socket, which the daemon closes, or
- * answers with inf_sandbox_send_descriptor(): a direct socket, or none if the port is closed. */
+ * answers with an #InfSealKeys that carries a direct socket, or none if the port is closed. */
 typedef struct
 {
   guint peer_index;
   guint16 peer_port;
   guint16 own_port;
-  gboolean is_shared; /* the rank's socket cannot be replaced */
+  gboolean is_shared;     /* the rank's socket cannot be replaced */
+  gboolean is_registered; /* the rank can encrypt it */
 } InfSandboxDial;
 
 /* What the daemon knows about the job's direct sockets. */
@@ -59,9 +62,10 @@ typedef struct
 typedef struct
 {
   guint id;
-  int wait_status;     /* of a command */
-  gboolean is_refused; /* whether a connection failed because nothing is listening */
-  const char *problem; /* NULL on success */
+  int wait_status;          /* of a command */
+  gboolean is_refused;      /* whether a connection failed because nothing is listening */
+  gboolean is_unregistered; /* or because the listener cannot encrypt */
+  const char *problem;      /* NULL on success */
 } InfSandboxReply;
 
 typedef struct
@@ -88,6 +92,11 @@ extern const InfRecordType inf_sandbox_syn_type;
  * and so is an #InfResourceUse. */
 extern const InfRecordType inf_sandbox_reply_type, inf_sandbox_failure_type, inf_sandbox_dial_type,
     inf_sandbox_discarded_type, inf_sandbox_ready_type, inf_sandbox_terminated_type;
+
+/* From the sandbox, without fields: a rank has received a damaged record. */
+extern const InfRecordType inf_sandbox_damage_type;
+/* The reply to an #InfSandboxDial. */
+extern const InfRecordType inf_sandbox_keys_type;
 
 /* The messages that each side accepts after the configuration, for inf_socket_message_receive(). */
 extern const InfRecordType *const inf_sandbox_request_types[], *const inf_sandbox_event_types[];

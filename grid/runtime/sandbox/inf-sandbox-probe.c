@@ -26,7 +26,6 @@
       "with separate folders")
 #define PURPOSE_DIRECT                                                                             \
   N_ ("used to connect processes directly; otherwise MPI between hosts is slower")
-#define PURPOSE_TLS N_ ("used to encrypt direct sockets; otherwise MPI between hosts is slower")
 #define INSTALL "sudo apt install "
 
 static void
@@ -162,13 +161,6 @@ find_folder_remedy (void)
   return "sudo modprobe fuse; sudo chmod 666 /dev/fuse";
 }
 
-/* Returns whether the kernel has loaded its `tls` module. */
-gboolean
-inf_sandbox_has_kernel_tls (void)
-{
-  return g_file_test ("/proc/net/tls_stat", G_FILE_TEST_EXISTS);
-}
-
 static gboolean
 probe_helper (InfSandboxSupport *report, const char *layer_dir)
 {
@@ -202,10 +194,6 @@ probe_helper (InfSandboxSupport *report, const char *layer_dir)
   report->can_guard_sockets = inf_sandbox_probe_parse_line (printed, "direct-sockets", &guard);
   add_finding (report, "direct-sockets", report->can_guard_sockets, FALSE,
                error ? error->message : guard, PURPOSE_DIRECT, has_namespaces ? "" : remedy);
-  gboolean has_tls = inf_sandbox_has_kernel_tls ();
-  add_finding (report, "kernel-tls", has_tls, FALSE,
-               has_tls ? "the tls module" : "the tls module is not loaded", PURPOSE_TLS,
-               "sudo modprobe tls");
   /* These are not capabilities to show, because all jobs run without them. */
   report->can_overlay = inf_sandbox_probe_parse_line (printed, "overlay", &overlay);
   if (has_namespaces && !report->can_overlay)

@@ -5,7 +5,7 @@
 /**
  * InfSandboxCapability:
  * @name: "user-namespaces", "job-network", "bubblewrap", "cgroups", "shared-folder",
- *   "direct-sockets", "kernel-tls" or "open-mpi"
+ *   "direct-sockets" or "open-mpi"
  * @works: whether the test succeeded
  * @needed: whether hosting jobs requires the feature
  * @found: the one-line test result, such as "bubblewrap 0.8.0" or "unshare: Operation not
@@ -47,7 +47,6 @@ typedef struct
 } InfSandboxSupport;
 
 InfSandboxSupport *inf_sandbox_probe (const char *state_dir);
-gboolean inf_sandbox_has_kernel_tls (void);
 InfSandboxSupport *inf_sandbox_support_new (void);
 void inf_sandbox_support_add (InfSandboxSupport *report, const char *name, gboolean works,
                               gboolean needed, const char *found, const char *purpose,

@@ -113,9 +113,10 @@ inf_sandbox_requests_complete (InfSandboxRequests *self, InfSocketMessage *messa
     return FALSE;
 
   g_autoptr (Request) request = take_request (self, reply->id);
-  InfError code = !is_connection      ? INF_ERROR_FAILED
-                  : reply->is_refused ? INF_ERROR_REFUSED
-                                      : INF_ERROR_UNREACHABLE;
+  InfError code = !is_connection           ? INF_ERROR_FAILED
+                  : reply->is_refused      ? INF_ERROR_REFUSED
+                  : reply->is_unregistered ? INF_ERROR_DENIED
+                                           : INF_ERROR_UNREACHABLE;
   if (reply->problem)
     g_task_return_new_error (request->task, INF_ERROR, code, "%s", reply->problem);
   else

@@ -129,6 +129,8 @@ inf_sandbox_class_init (InfSandboxClass *klass)
   object_class->finalize = inf_sandbox_finalize;
   g_signal_new ("ended", INF_TYPE_SANDBOX, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 1,
                 G_TYPE_POINTER);
+  g_signal_new ("damaged", INF_TYPE_SANDBOX, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE,
+                0);
   g_signal_new ("dial", INF_TYPE_SANDBOX, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 1,
                 G_TYPE_POINTER);
 }
@@ -380,6 +382,8 @@ handle_message (InfSandbox *self, InfSocketMessage *message)
     self->use = *(const InfResourceUse *)message->record;
   else if (message->type == &inf_sandbox_dial_type && message->n_fds == 1)
     g_signal_emit_by_name (self, "dial", message);
+  else if (message->type == &inf_sandbox_damage_type)
+    g_signal_emit_by_name (self, "damaged");
   else if (message->type == &inf_sandbox_syn_type && self->connect_func
            && inf_sandbox_is_running (self))
     self->connect_func (self, message->record, self->connect_data);
@@ -629,22 +633,24 @@ inf_sandbox_refuse (InfSandbox *self, const InfTcpSyn *syn)
  * @src_index: the number of the job's sandbox that the connection comes from
  * @src_port: the source port that the sandboxed process sees
  * @dst_port: a port on which a sandboxed process is listening or waiting in connect()
- * @direct_fd: (transfer full): a direct socket that a listening rank gets instead, or -1
+ * @direct: (nullable): a direct socket that a listening rank gets instead. Takes its descriptor
  * @callback: called within 10 s
  *
  * Opens a TCP connection to a process in the sandbox.
  */
 void
 inf_sandbox_connect_async (InfSandbox *self, guint src_index, guint src_port, guint dst_port,
-                           int direct_fd, GAsyncReadyCallback callback, gpointer user_data)
+                           const InfDirectEnd *direct, GAsyncReadyCallback callback,
+                           gpointer user_data)
 {
   g_autoptr (GTask) task = g_task_new (self, NULL, callback, user_data);
-  const InfSandboxConnect request = { ++self->last_request_id, src_index, src_port, dst_port };
+  const InfSandboxConnect request = { ++self->last_request_id, src_index, src_port, dst_port,
+                                      direct ? direct->keys : (InfSealKeys){ 0 } };
   g_autoptr (InfSocketMessage) message
       = inf_socket_message_new (&inf_sandbox_connect_type, &request);
 
-  if (direct_fd >= 0)
-    inf_socket_message_add_fd (message, direct_fd);
+  if (direct)
+    inf_socket_message_add_fd (message, direct->fd);
   if (!require_running (self, task))
     return;
   inf_sandbox_requests_add_connection (self->requests, request.id, task, self->context);
@@ -653,8 +659,8 @@ inf_sandbox_connect_async (InfSandbox *self, guint src_index, guint src_port, gu
 
 /**
  * inf_sandbox_connect_finish:
- * @error: #INF_ERROR_REFUSED if nothing is listening, #INF_ERROR_UNREACHABLE or
- *   #INF_ERROR_TIMED_OUT
+ * @error: #INF_ERROR_REFUSED if nothing is listening, #INF_ERROR_DENIED if the listener cannot
+ *   encrypt, #INF_ERROR_UNREACHABLE or #INF_ERROR_TIMED_OUT
  *
  * Returns: (transfer full): a connected, non-blocking TCP socket in the job's virtual network,
  *   bound to the address of the connecting sandbox, or -1 on failure

@@ -3,6 +3,7 @@
 #include "common/inf-resource-use.h"
 #include "grid/runtime/sandbox/inf-sandbox-config.h"
 #include "grid/runtime/sandbox/inf-tcp-syn.h"
+#include "grid/runtime/seal/inf-seal-protocol.h"
 #include "libinfinity/views/inf-cause.h"
 
 #include <gio/gio.h>
@@ -21,7 +22,15 @@ G_DECLARE_FINAL_TYPE (InfSandbox, inf_sandbox, INF, SANDBOX, GObject)
  * inf_sandbox_stop_async(), and otherwise one line, such as "over its memory limit: 612 of 512
  * MiB".
  * `dial` (InfSocketMessage *message): an #InfSandboxDial has arrived, with one descriptor.
+ * `damaged`: a rank has received a damaged record on a direct socket.
  */
+
+/* One end of a direct socket. */
+typedef struct
+{
+  int fd;
+  InfSealKeys keys;
+} InfDirectEnd;
 
 /**
  * InfSandboxConnectFunc:
@@ -64,8 +73,8 @@ gboolean inf_sandbox_start_finish (InfSandbox *sandbox, GAsyncResult *result, GE
 
 void inf_sandbox_refuse (InfSandbox *sandbox, const InfTcpSyn *syn);
 void inf_sandbox_connect_async (InfSandbox *sandbox, guint src_index, guint src_port,
-                                guint dst_port, int direct_fd, GAsyncReadyCallback callback,
-                                gpointer user_data);
+                                guint dst_port, const InfDirectEnd *direct,
+                                GAsyncReadyCallback callback, gpointer user_data);
 int inf_sandbox_connect_finish (InfSandbox *sandbox, GAsyncResult *result, GError **error);
 void inf_sandbox_report_sockets (InfSandbox *sandbox, guint64 buffer_bytes, GBytes *closed);
 

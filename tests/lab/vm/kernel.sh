@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Functions that boot a VM, shared by machine.sh, here.sh and emulate.sh.
+# Functions that boot a VM, shared by machine.sh and here.sh.
 
 vm_dir=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
 

@@ -11,3 +11,10 @@ foreach group, suites : {'attacks': 'root', 'programs': 'sanitized', 'mpi': 'rel
     suite: ['lab', 'long', suites], protocol: 'tap', env: test_env, timeout: 400,
     depends: [grid_programs, direct_programs], priority: 1)
 endforeach
+
+if has_cipher
+  foreach group, suites : {'programs': ['lab', 'long', 'releases'], 'faults': ['lab', 'long'], 'downloads': 'slow'}
+    test('grid-encryption-' + group, find_program('test-encryption.py'), args: [meson.project_build_root(), group],
+      suite: suites, protocol: 'tap', env: test_env, timeout: 900, depends: grid_programs, priority: 1)
+  endforeach
+endif

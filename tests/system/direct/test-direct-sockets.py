@@ -7,18 +7,17 @@ import contextlib
 import pathlib
 import shlex
 import socket
-import subprocess
 import sys
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(HERE.parent))
 from array_grid import await_value, expect, run_cases
+from tap import PAYLOAD, observe
 
 BUILD = pathlib.Path(sys.argv[1]).resolve()
 RANKS = "--no-software " + shlex.quote(f"{BUILD}/tests/system/direct/socket-ranks")
 DIRECT = "direct sockets, unencrypted"
-PAYLOAD = b"payload of a rank"
 DISCOVERY_GROUP = "239.192.78.48"
 HOSTS = ["elm", "ash"]
 VICTIM = "fir"  # not a member of the grid
@@ -44,20 +43,6 @@ def finish(grid, job, path=DIRECT, reason=""):
     shown = grid.query(f"job show {job}")["network"]
     assert shown.startswith(path) and reason in shown if reason else shown == path, shown
     return output
-
-
-@contextlib.contextmanager
-def observe(grid, host):
-    """Yields a list that holds the host's packets after the block."""
-    packets = []
-    with subprocess.Popen(grid.command(host, "python3", "-c", (HERE / "observer.py").read_text()),
-                          stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as observer:
-        expect(observer.stdout.readline(), "ready\n")
-        try:
-            yield packets
-        finally:
-            packets += map(bytes.fromhex, observer.communicate()[0].split())
-    assert observer.returncode == 0 and (packets or host == VICTIM)
 
 
 @contextlib.contextmanager
@@ -131,8 +116,7 @@ def static_program(grid):
 
 
 def never_plaintext_by_default(grid):
-    has_tls = "tls" in pathlib.Path("/proc/sys/net/ipv4/tcp_available_ulp").read_text().split()
-    greet(grid, *(["direct sockets, encrypted"] if has_tls else ["forwarded", "TLS"]), options="")
+    greet(grid, "forwarded", "linked dynamically", options="")
 
 
 def socket_semantics(grid):
@@ -168,7 +152,7 @@ def mpich_features(grid):
     grid.type(f"mpicc.mpich -pthread -o features {shlex.quote(str(HERE.parent / 'mpi-features.c'))}")
     for family in families:
         command = f"-n 4 {'' if family == 'io' else '--separate-folders'} ./features {family}"
-        expect(finish(grid, submit(grid, command)), f"{family}: 4 ranks on 2 hosts\n")
+        expect(finish(grid, submit(grid, command, "--retries 0"), "direct sockets, encrypted"), f"{family}: 4 ranks on 2 hosts\n")
         with refusal(grid):
             expect(finish(grid, submit(grid, command), "forwarded", "ash"), f"{family}: 4 ranks on 2 hosts\n")
 

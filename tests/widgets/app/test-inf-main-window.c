@@ -199,7 +199,7 @@ test_warnings (Fixture *fixture, gconstpointer data)
   inf_desktop_node_set (fixture->node, "Node1.Capabilities",
                         "[('shared-folder', false, 'not <b>installed', 'used to enforce limits',"
                         " 'sudo apt install dbus-user-session'), ('bubblewrap', true, '', '', ''),"
-                        " ('kernel-tls', false, '', '', '')]");
+                        " ('direct-sockets', false, '', '', '')]");
   open_window (fixture, 900);
   INF_GUI_WAIT (inf_gui_test_shows (fixture->window, "3 Warnings"));
   g_assert_true (inf_gui_test_shows (fixture->window, "Other nodes cannot reach this node"));

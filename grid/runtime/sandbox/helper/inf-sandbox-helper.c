@@ -185,8 +185,10 @@ report_syns (Helper *helper)
 static void
 reply_to_connect (Helper *helper, guint id, int fd, const GError *error)
 {
-  const InfSandboxReply reply = { id, .is_refused = inf_error_is_refused (error),
-                                  .problem = error ? error->message : NULL };
+  const InfSandboxReply reply
+      = { id, .is_refused = inf_error_is_refused (error),
+          .is_unregistered = g_error_matches (error, INF_ERROR, INF_ERROR_UNSUPPORTED),
+          .problem = error ? error->message : NULL };
 
   send_fd (helper, &inf_sandbox_reply_type, &reply, fd);
 }
@@ -260,7 +262,7 @@ static void
 handle_sockets (Helper *helper, const InfSandboxSockets *report)
 {
   inf_socket_guard_forget (helper->guard, report->closed);
-  helper->direct_bytes = report->buffer_bytes + inf_socket_guard_get_hidden_bytes (helper->guard);
+  helper->direct_bytes = report->buffer_bytes;
 }
 
 static void

@@ -61,10 +61,6 @@ inf_socket_filter_install (void)
     WHEN_FLAG (SYS_sendto, 3, MSG_FASTOPEN, DENY (EOPNOTSUPP)),
     WHEN_FLAG (SYS_sendmsg, 2, MSG_FASTOPEN, DENY (EOPNOTSUPP)),
     WHEN_FLAG (SYS_sendmmsg, 3, MSG_FASTOPEN, DENY (EOPNOTSUPP)),
-    /* Kernel TLS keeps the records that a program peeks at, without a limit. */
-    WHEN_FLAG (SYS_recvfrom, 3, MSG_PEEK, TRAP),
-    WHEN_FLAG (SYS_recvmsg, 2, MSG_PEEK, TRAP),
-    WHEN_FLAG (SYS_recvmmsg, 3, MSG_PEEK, DENY (EOPNOTSUPP)),
 
     IF (JEQ, SYS_ioctl, 8),
     LOAD (args[1]),

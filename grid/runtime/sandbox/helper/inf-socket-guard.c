@@ -29,6 +29,9 @@
  * and the address once, refuses any socket of another namespace, and makes the call itself. It must
  * not let these calls continue in the job, where dup2() could swap the socket after the check.
  *
+ * A direct socket with keys goes only to a registered call (inf-seal-protocol.h). That protects an
+ * honest job from sending plaintext. The host does not rely on it.
+ *
  * A call that would block waits in a list, and is tried again when its socket is ready. A job can
  * still stall the guard, but that delays only its own calls. */
 
@@ -40,8 +43,6 @@
 /* The source ports that direct sockets appear to have. The kernel's ephemeral ports end below. */
 #define FIRST_SOURCE_PORT 61000
 #define MAX_INTERFACES 8
-#define MAX_PEEK_BYTES 65536
-#define MAX_ENCRYPTED_PEEK_BYTES 1024
 
 G_STATIC_ASSERT (N_PORTS - FIRST_SOURCE_PORT > INF_SANDBOX_MAX_DIRECT_SOCKETS);
 
@@ -62,7 +63,6 @@ typedef struct
 {
   guint64 cookie;
   Address own, peer;
-  guint peeked_bytes; /* the longest MSG_PEEK, if the socket is encrypted */
 } Names;
 
 /* A direct socket that the job has not accepted yet. */
@@ -86,6 +86,7 @@ typedef enum
 {
   LISTENER_NONE,
   LISTENER_RANK,
+  LISTENER_REGISTERED_RANK,
   LISTENER_LAUNCHER,
 } Listener;
 
@@ -103,7 +104,6 @@ struct _InfSocketGuard
   GMutex lock;                      /* for the fields below */
   GHashTable *names;                /* set of Names, by cookie */
   GArray *arrivals;                 /* of Arrival */
-  guint peeked_bytes;               /* the sum over @names */
   guint8 listener_at_port[N_PORTS]; /* the latest Listener */
   guint n_names_at_port[N_PORTS];
 };
@@ -118,6 +118,23 @@ static guint64
 get_argument (Call *call, guint i)
 {
   return call->trapped.notification.data.args[i];
+}
+
+static gboolean
+is_registered (Call *call)
+{
+  return get_argument (call, 0) >> 32 == INF_SEAL_REGISTERED;
+}
+
+/* Returns whether the caller may have a direct socket with these keys. */
+static gboolean
+pass_keys (Call *call, const InfSealKeys *keys)
+{
+  if (!keys->are_set)
+    return TRUE;
+  return is_registered (call)
+         && inf_trapped_call_write (&call->trapped, get_argument (call, INF_SEAL_KEYS_ARGUMENT),
+                                    keys, sizeof *keys);
 }
 
 static guint64
@@ -298,6 +315,7 @@ request_direct (InfSocketGuard *self, Call *call)
     return FALSE;
   dial.own_port = get_port (&bound) ? get_port (&bound) : choose_source_port (self);
   dial.is_shared = inf_trapped_call_is_fd_shared (&call->trapped);
+  dial.is_registered = is_registered (call);
   call->address.size = bound.size;
   call->source = call->address;
   call->source.ipv4.sin_port = g_htons (dial.own_port);
@@ -314,13 +332,16 @@ request_direct (InfSocketGuard *self, Call *call)
 
 /* Returns: (transfer full): the descriptor, -ECONNREFUSED for a message without one, or -EPIPE */
 static int
-receive_fd (int socket_fd)
+receive_fd (int socket_fd, InfSealKeys *ret_keys)
 {
-  static const InfRecordType *const types[] = { &inf_sandbox_descriptor_type, NULL };
+  static const InfRecordType *const types[]
+      = { &inf_sandbox_descriptor_type, &inf_sandbox_keys_type, NULL };
   g_autoptr (InfSocketMessage) message = inf_socket_message_receive (socket_fd, types, NULL);
 
   if (!message)
     return -EPIPE;
+  if (ret_keys && message->type == &inf_sandbox_keys_type)
+    *ret_keys = *(const InfSealKeys *)message->record;
   return message->n_fds == 1 ? inf_socket_message_steal_fd (message) : -ECONNREFUSED;
 }
 
@@ -333,7 +354,8 @@ handle_connect (InfSocketGuard *self, Call *call)
     return connect_locally (self, call);
   if (poll (&call->awaited, 1, 0) < 1)
     return WAIT;
-  inf_autofd int direct_fd = receive_fd (call->reply_fd);
+  InfSealKeys keys = { 0 };
+  inf_autofd int direct_fd = receive_fd (call->reply_fd, &keys);
   inf_fd_clear (&call->reply_fd);
   if (direct_fd == -ECONNREFUSED)
     {
@@ -346,6 +368,8 @@ handle_connect (InfSocketGuard *self, Call *call)
       call->start_us = g_get_monotonic_time ();
       return connect_locally (self, call);
     }
+  if (!pass_keys (call, &keys))
+    return -EFAULT;
   disguise (self, direct_fd, call->trapped.fd, call->source, call->address);
   return inf_trapped_call_replace_fd (&call->trapped, direct_fd);
 }
@@ -353,7 +377,9 @@ handle_connect (InfSocketGuard *self, Call *call)
 static int
 handle_listen (InfSocketGuard *self, Call *call)
 {
-  Listener listener = is_launcher (call) ? LISTENER_LAUNCHER : LISTENER_RANK;
+  Listener listener = is_launcher (call)     ? LISTENER_LAUNCHER
+                      : is_registered (call) ? LISTENER_REGISTERED_RANK
+                                             : LISTENER_RANK;
   g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
   int result = result_of (listen (call->trapped.fd, (int)get_argument (call, 1)));
   Address own = get_own_address (call->trapped.fd);
@@ -406,9 +432,10 @@ write_address (Call *call, const Address *address, guint64 buffer, guint64 size)
   return -EFAULT;
 }
 
-/* Returns: (transfer full): the direct socket that a connection stands for, or -1 */
+/* Returns: (transfer full): the direct socket that a connection stands for, or -1. A caller that
+ *   may not have it gets the stand-in, which is at its end */
 static int
-take_arrival (InfSocketGuard *self, Address *own, Address *peer)
+take_arrival (InfSocketGuard *self, Call *call, Address *own, Address *peer)
 {
   g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
 
@@ -418,7 +445,7 @@ take_arrival (InfSocketGuard *self, Address *own, Address *peer)
 
       if (each->fd >= 0 && each->request.src_index == get_index (peer)
           && each->request.src_port == get_port (peer) && each->request.dst_port == get_port (own))
-        return g_steal_fd (&each->fd);
+        return pass_keys (call, &each->request.keys) ? g_steal_fd (&each->fd) : -1;
     }
   return -1;
 }
@@ -445,7 +472,7 @@ handle_accept (InfSocketGuard *self, Call *call)
   if (local_fd < 0)
     return -errno;
   Address own = get_own_address (local_fd);
-  inf_autofd int direct_fd = take_arrival (self, &own, &peer);
+  inf_autofd int direct_fd = take_arrival (self, call, &own, &peer);
   if (direct_fd >= 0)
     disguise (self, direct_fd, local_fd, own, peer);
   if (write_address (call, &peer, get_argument (call, 1), get_argument (call, 2)) < 0)
@@ -470,72 +497,6 @@ handle_name (InfSocketGuard *self, Call *call, gboolean is_peer)
                : INF_TRAPPED_CONTINUE;
 }
 
-static void
-count_peek (InfSocketGuard *self, int fd, guint size_bytes)
-{
-  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
-  Names *names = g_hash_table_lookup (self->names, &(guint64){ get_cookie (fd, SO_COOKIE) });
-
-  if (!names || size_bytes <= names->peeked_bytes)
-    return;
-  self->peeked_bytes += size_bytes - names->peeked_bytes;
-  names->peeked_bytes = size_bytes;
-}
-
-/* Handles MSG_PEEK in recvfrom() and recvmsg(). It fills one buffer, and no control messages. */
-static int
-handle_peek (InfSocketGuard *self, Call *call, gboolean has_header)
-{
-  InfTrappedCall *trapped = &call->trapped;
-  int flags = (int)get_argument (call, has_header ? 2 : 3);
-  guint64 at = get_argument (call, 1);
-  struct iovec buffer = { GSIZE_TO_POINTER (at), has_header ? 0 : get_argument (call, 2) };
-  struct msghdr header = { .msg_name = GSIZE_TO_POINTER (get_argument (call, 4)) };
-  char layer[4] = "", data[MAX_PEEK_BYTES] = "";
-  Address sender = { .storage = { 0 } };
-
-  if (has_header
-      && (!inf_trapped_call_read (trapped, at, &header, sizeof header)
-          || (header.msg_iovlen > 0
-              && !inf_trapped_call_read (trapped, (gsize)header.msg_iov, &buffer, sizeof buffer))))
-    return -EFAULT;
-  getsockopt (trapped->fd, SOL_TCP, TCP_ULP, layer, &(socklen_t){ sizeof layer });
-  gssize wanted = MIN (buffer.iov_len, *layer ? MAX_ENCRYPTED_PEEK_BYTES : MAX_PEEK_BYTES);
-  struct msghdr own
-      = { &sender.storage, sizeof sender.storage, &(struct iovec){ data, wanted }, 1 };
-  /* Check this first. Otherwise the peer could send the rest and close in between, and the short
-   * result would seem to be all that it has sent. */
-  gboolean is_closed = poll (&(struct pollfd){ trapped->fd, POLLRDHUP }, 1, 0) > 0;
-  gssize size = recvmsg (trapped->fd, &own, flags | MSG_DONTWAIT);
-  int result = size < 0 ? -errno : size;
-  if (*layer && size > 0)
-    count_peek (self, trapped->fd, size);
-
-  struct pollfd more = { trapped->fd, size < 0 ? POLLIN : POLLRDHUP };
-  gboolean is_short = (flags & MSG_WAITALL) && size > 0 && size < wanted && !is_closed;
-  if ((result == -EAGAIN || is_short) && !(flags & MSG_DONTWAIT)
-      && !(fcntl (trapped->fd, F_GETFL) & O_NONBLOCK))
-    {
-      int outcome = await_socket (call, more, SO_RCVTIMEO, -EAGAIN);
-
-      /* After a timeout, the kernel returns the bytes that have arrived. */
-      if (!is_short || outcome != -EAGAIN)
-        return outcome;
-    }
-  sender.size = own.msg_namelen;
-  header.msg_flags = own.msg_flags;
-  header.msg_controllen = 0;
-  if (size >= 0
-      && (!inf_trapped_call_write (trapped, (gsize)buffer.iov_base, data, MIN (size, wanted))
-          || (has_header && !inf_trapped_call_write (trapped, at, &header, sizeof header))
-          || write_address (call, &sender, (gsize)header.msg_name,
-                            has_header ? at + offsetof (struct msghdr, msg_namelen)
-                                       : get_argument (call, 5))
-                 < 0))
-    return -EFAULT;
-  return result;
-}
-
 static int
 list_interfaces (InfSocketGuard *self, Call *call)
 {
@@ -554,6 +515,14 @@ list_interfaces (InfSocketGuard *self, Call *call)
       && inf_trapped_call_write (&call->trapped, get_argument (call, 2), &asked, sizeof asked))
     return 0;
   return -EFAULT;
+}
+
+static int
+report_damage (InfSocketGuard *self)
+{
+  g_autoptr (InfSocketMessage) message = inf_socket_message_new (&inf_sandbox_damage_type, NULL);
+
+  return inf_socket_message_send (message, self->control_fd, NULL) ? 0 : -EIO;
 }
 
 /* Describes the job's own interfaces, whichever socket it names. */
@@ -594,11 +563,9 @@ handle_call (InfSocketGuard *self, Call *call)
       return handle_name (self, call, FALSE);
     case SYS_getpeername:
       return handle_name (self, call, TRUE);
-    case SYS_recvfrom:
-      return handle_peek (self, call, FALSE);
-    case SYS_recvmsg:
-      return handle_peek (self, call, TRUE);
     case SYS_ioctl:
+      if ((guint32)get_argument (call, 1) == INF_SEAL_REPORT_DAMAGE)
+        return report_damage (self);
       return handle_ioctl (self, call);
     default:
       return handle_accept (self, call);
@@ -664,7 +631,7 @@ serve_once (InfSocketGuard *self, gint64 *check_us)
         try_call (self, g_memdup2 (&call, sizeof call));
     }
   if (ready[0].revents)
-    add_poll (self->listeners, receive_fd (ready[0].fd), POLLIN);
+    add_poll (self->listeners, receive_fd (ready[0].fd, NULL), POLLIN);
 }
 
 static gpointer
@@ -741,7 +708,8 @@ inf_socket_guard_enter (InfSocketGuard *self, GError **error)
  * inf_socket_guard_expect:
  * @request: a connection that the caller is about to make to the job
  * @fd: (transfer full): the direct socket that accept() returns in its place
- * @error: #INF_ERROR_REFUSED if nothing has listened on the port; #INF_ERROR_DENIED for a launcher
+ * @error: #INF_ERROR_REFUSED if nothing has listened on the port; #INF_ERROR_DENIED for a launcher;
+ *   #INF_ERROR_UNSUPPORTED if @request has keys, but the listener is not registered
  *
  * That connection makes the listener ready, so poll(), backlogs and refusals need no emulation.
  * Call inf_socket_guard_withdraw() when it has ended or failed.
@@ -753,14 +721,14 @@ inf_socket_guard_expect (InfSocketGuard *self, const InfSandboxConnect *request,
   g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
   Listener listener
       = request->dst_port < N_PORTS ? self->listener_at_port[request->dst_port] : LISTENER_NONE;
+  inf_autofd int owned_fd = fd;
 
-  if (listener != LISTENER_RANK)
-    {
-      close (fd);
-      return inf_error_set (error, listener == LISTENER_NONE ? INF_ERROR_REFUSED : INF_ERROR_DENIED,
-                            "no rank listens on that port");
-    }
-  g_array_append_vals (self->arrivals, &(Arrival){ *request, fd }, 1);
+  if (listener == LISTENER_NONE || listener == LISTENER_LAUNCHER)
+    return inf_error_set (error, listener == LISTENER_NONE ? INF_ERROR_REFUSED : INF_ERROR_DENIED,
+                          "no rank listens on that port");
+  if (request->keys.are_set && listener != LISTENER_REGISTERED_RANK)
+    return inf_error_set (error, INF_ERROR_UNSUPPORTED, "the listener cannot encrypt");
+  g_array_append_vals (self->arrivals, &(Arrival){ *request, g_steal_fd (&owned_fd) }, 1);
   return TRUE;
 }
 
@@ -797,17 +765,7 @@ inf_socket_guard_forget (InfSocketGuard *self, GBytes *cookies)
 
       if (!names)
         continue;
-      self->peeked_bytes -= names->peeked_bytes;
       self->n_names_at_port[get_port (&names->own)]--;
       g_hash_table_remove (self->names, &cookie);
     }
-}
-
-/* Returns the most memory that kernel TLS can hold because of MSG_PEEK. No counter shows it, and
- * each byte may be a record with a page of its own. */
-guint64
-inf_socket_guard_get_hidden_bytes (InfSocketGuard *self)
-{
-  /* A busy job could starve the guard while it holds the lock, and so delay the memory check. */
-  return (guint64)__atomic_load_n (&self->peeked_bytes, __ATOMIC_RELAXED) * getpagesize ();
 }

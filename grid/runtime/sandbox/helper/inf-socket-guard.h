@@ -19,4 +19,3 @@ gboolean inf_socket_guard_expect (InfSocketGuard *guard, const InfSandboxConnect
                                   GError **error);
 void inf_socket_guard_withdraw (InfSocketGuard *guard, guint request_id);
 void inf_socket_guard_forget (InfSocketGuard *guard, GBytes *cookies);
-guint64 inf_socket_guard_get_hidden_bytes (InfSocketGuard *guard);

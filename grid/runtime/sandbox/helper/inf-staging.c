@@ -10,6 +10,7 @@
 #include "grid/runtime/sandbox/helper/inf-seccomp.h"
 #include "grid/runtime/sandbox/inf-job-clock.h"
 #include "grid/runtime/sandbox/inf-sandbox-config.h"
+#include "grid/runtime/seal/inf-seal-protocol.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -144,7 +145,8 @@ list_preloaded (const InfSandboxConfig *config)
     {
       const char *path = ((InfSandboxBind *)config->binds->pdata[i])->sandbox_path;
 
-      if (g_str_equal (path, INF_MMAP_LIBRARY_PATH) || g_str_equal (path, INF_OPENS_LIBRARY_PATH))
+      if (g_str_equal (path, INF_MMAP_LIBRARY_PATH) || g_str_equal (path, INF_OPENS_LIBRARY_PATH)
+          || g_str_equal (path, INF_SEAL_LIBRARY_PATH))
         g_string_append_printf (text, "%s\n", path);
     }
   return g_string_free (text, FALSE);

@@ -79,7 +79,8 @@ complete (InfSandbox *self, GTask *task)
 
 void
 inf_sandbox_connect_async (InfSandbox *self, guint src_index, guint src_port, guint dst_port,
-                           int direct_fd, GAsyncReadyCallback callback, gpointer user_data)
+                           const InfDirectEnd *direct, GAsyncReadyCallback callback,
+                           gpointer user_data)
 {
   g_autoptr (GTask) task = g_task_new (self, NULL, callback, user_data);
 

@@ -118,7 +118,6 @@ def test_both_sides_can_send_before_reading():
 
 
 def test_close_with_a_full_buffer_loses_nothing():
-    """Kernel TLS can accept a record that TCP has no space for."""
     with pair() as control:
         for size in range(1000, 120_000, 3000):
             with pair() as connection:

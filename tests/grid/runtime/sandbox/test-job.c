@@ -166,7 +166,7 @@ on_far_connected (GObject *source, GAsyncResult *result, gpointer user_data)
   wanted->far_fd = inf_sandbox_connect_finish (INF_SANDBOX (source), result, NULL);
   if (wanted->far_fd >= 0)
     {
-      inf_sandbox_connect_async (wanted->from, syn->peer_index, syn->peer_port, syn->own_port, -1,
+      inf_sandbox_connect_async (wanted->from, syn->peer_index, syn->peer_port, syn->own_port, NULL,
                                  on_both_connected, wanted);
       return;
     }
@@ -189,7 +189,7 @@ on_wanted (InfSandbox *sandbox, const InfTcpSyn *syn, gpointer user_data)
   Wanted *wanted = g_new (Wanted, 1);
   *wanted = (Wanted){ sandbox, *syn, -1 };
   inf_sandbox_connect_async (g_ptr_array_index (sandboxes, syn->peer_index - 1), position + 1,
-                             syn->own_port, syn->peer_port, -1, on_far_connected, wanted);
+                             syn->own_port, syn->peer_port, NULL, on_far_connected, wanted);
 }
 
 /* Forwards the connections that start in @sandbox to @sandboxes, which are ordered by index. */

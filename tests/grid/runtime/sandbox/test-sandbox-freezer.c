@@ -72,7 +72,7 @@ set_frozen (Fixture *f, gboolean is_frozen)
       GObject *replier = NULL;
 
       inf_sandbox_set_frozen (sandbox, is_frozen);
-      inf_sandbox_connect_async (sandbox, INF_SANDBOX_SUBMITTER_INDEX, 9, 9, -1, on_refused,
+      inf_sandbox_connect_async (sandbox, INF_SANDBOX_SUBMITTER_INDEX, 9, 9, NULL, on_refused,
                                  &replier);
       test_wait_until (is_set, &replier, "the helper");
     }

@@ -317,7 +317,7 @@ assert_connect_fails (TestJob *job, guint src_index, guint dst_port, gint code)
 {
   g_autoptr (GError) error = NULL;
 
-  inf_sandbox_connect_async (test_job_get_sandbox (job, 1), src_index, 40000, dst_port, -1,
+  inf_sandbox_connect_async (test_job_get_sandbox (job, 1), src_index, 40000, dst_port, NULL,
                              on_connected, &error);
   test_wait_until (has_error, &error, "a connection to fail");
   g_assert_error (error, INF_ERROR, code);
