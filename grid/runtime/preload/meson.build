@@ -9,6 +9,7 @@ opens_sources = write_mark_source + files(
   'inf-listing.c',
   'inf-lookup-calls.c',
   'inf-mapping-calls.c',
+  'inf-memory-calls.c',
   'inf-resolver-calls.c',
   'inf-seeks.c',
   'infinity-opens.c')

@@ -113,6 +113,7 @@ inf_bubblewrap_argv (InfSandboxConfig *config, const char *cwd, const char *cons
    * neither the job nor its software controls. */
   g_strv_builder_add_many (argv, "--bind", INF_STAGING_ROOT, "/", "--proc", "/proc", "--dev",
                            "/dev", "--bind", INF_STAGING_ROOT "/dev/shm", "/dev/shm", NULL);
+  g_strv_builder_add_many (argv, "--ro-bind", INF_STAGING_MEMINFO, "/proc/meminfo", NULL);
   /* A shared mapping of /dev/zero is anonymous memory; see infinity-mmap.c. */
   if (config->polls_memory)
     g_strv_builder_add_many (argv, "--dev-bind", "/dev/full", "/dev/zero", NULL);

@@ -7,6 +7,7 @@
 #include "grid/runtime/preload/inf-write-mark.h"
 #include "grid/runtime/sandbox/helper/inf-input-overlay.h"
 #include "grid/runtime/sandbox/helper/inf-job-network.h"
+#include "grid/runtime/sandbox/helper/inf-meminfo.h"
 #include "grid/runtime/sandbox/helper/inf-seccomp.h"
 #include "grid/runtime/sandbox/inf-job-clock.h"
 #include "grid/runtime/sandbox/inf-sandbox-config.h"
@@ -38,6 +39,7 @@
  *   /tmp/empty       an empty file, mounted over files that must be hidden
  *   /tmp/lookups     the #InfLookupTable
  *   /tmp/clock       the #InfJobClock
+ *   /tmp/meminfo     the job's /proc/meminfo
  *   /tmp/seccomp     the seccomp filter
  *
  * The job directory may be in a home directory that the lease's uid cannot enter, so the sources
@@ -297,5 +299,6 @@ inf_staging_mount (InfSandboxConfig *config, GError **error)
   return write_files (config, error)
          && create_zeroed_file (INF_STAGING_LOOKUPS, sizeof (InfLookupTable), error)
          && create_zeroed_file (INF_STAGING_CLOCK, sizeof (InfJobClock), error)
+         && inf_meminfo_create (config->limits.memory_bytes, error)
          && mount_scratch (&config->limits, error) && write_filter (config->polls_memory, error);
 }

@@ -141,6 +141,60 @@ test_shell_loops_are_not_paused (void)
   g_assert_cmpstr (output, ==, "(0, 0)\n");
 }
 
+static void
+assert_prints (const char *script, const char *expected)
+{
+  g_autoptr (TestJob) job = test_job_new (0, 1, &(InfSandboxLimits){ .memory_bytes = 300 << 20 });
+  g_autofree char *output = NULL;
+
+  test_job_run (job, 1, (const char *[]){ "/usr/bin/python3", "-c", script, NULL }, &output);
+  g_assert_cmpstr (output, ==, expected);
+}
+
+static void
+test_limit_is_total_memory (void)
+{
+  assert_prints ("import ctypes, os, struct, subprocess\n"
+                 "libc, page = ctypes.CDLL(None), os.sysconf('SC_PAGESIZE')\n"
+                 "info = ctypes.create_string_buffer(256)\n"
+                 "libc.sysinfo(info)\n"
+                 "fields = struct.unpack_from('l9LHHLLI', info)\n"
+                 "print(fields[4] * fields[-1] >> 20, fields[8])\n"
+                 "print(os.sysconf('SC_PHYS_PAGES') * page >> 20)\n"
+                 "print(libc.get_phys_pages() * page >> 20)\n"
+                 "print(subprocess.getoutput('free -m').split()[7])\n"
+                 "print(os.access('/proc/meminfo', os.W_OK))\n",
+                 "300 0\n300\n300\n300\nFalse\n");
+}
+
+/* MPI libraries read this line. */
+static void
+test_huge_page_size_is_kept (void)
+{
+  g_autofree char *own = NULL;
+
+  g_assert_true (g_file_get_contents ("/proc/meminfo", &own, NULL, NULL));
+  const char *line = strstr (own, "Hugepagesize:") ?: "\n";
+  g_autofree char *expected = g_strndup (line, strcspn (line, "\n") + 1);
+  assert_prints ("print(''.join(line for line in open('/proc/meminfo')\n"
+                 "              if line.startswith('Hugepagesize:')).strip())\n",
+                 expected);
+}
+
+static void
+test_java_heap_fits (void)
+{
+  if (!g_file_test ("/usr/bin/java", G_FILE_TEST_IS_EXECUTABLE))
+    {
+      g_test_skip ("Java is not installed");
+      return;
+    }
+  assert_prints ("import re, subprocess\n"
+                 "flags = subprocess.getoutput('/usr/bin/java -XX:+PrintFlagsFinal -version')\n"
+                 "print(int(re.search(r' MaxHeapSize +:?= (\\d+)', flags)[1]) < 300 << 20)\n",
+                 "True\n");
+}
+
 int
 main (int argc, char **argv)
 {
@@ -151,6 +205,9 @@ main (int argc, char **argv)
       g_test_add_data_func (path, &kinds[i], test_limit_holds);
     }
   g_test_add_func ("/memory/python-is-not-overcounted", test_python_is_not_overcounted);
+  g_test_add_func ("/memory/visible/limit-is-total-memory", test_limit_is_total_memory);
+  g_test_add_func ("/memory/visible/huge-page-size-is-kept", test_huge_page_size_is_kept);
+  g_test_add_func ("/memory/visible/java-heap-fits", test_java_heap_fits);
   g_test_add_func ("/memory/busy/short-forks-are-not-overcounted",
                    test_short_forks_are_not_overcounted);
   g_test_add_func ("/memory/busy/shell-loops-are-not-paused", test_shell_loops_are_not_paused);
