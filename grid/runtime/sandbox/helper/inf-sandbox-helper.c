@@ -6,6 +6,7 @@
 #include "grid/runtime/sandbox/helper/inf-cgroup.h"
 #include "grid/runtime/sandbox/helper/inf-freezer.h"
 #include "grid/runtime/sandbox/helper/inf-job-network.h"
+#include "grid/runtime/sandbox/helper/inf-meminfo.h"
 #include "grid/runtime/sandbox/helper/inf-memory-watch.h"
 #include "grid/runtime/sandbox/helper/inf-namespaces.h"
 #include "grid/runtime/sandbox/helper/inf-netlink.h"
@@ -542,6 +543,7 @@ check_usage (Helper *helper)
           helper, &(InfCause){ INF_CAUSE_OVER_MEMORY_LIMIT, .memory_bytes = limits->memory_bytes });
       return 0;
     }
+  inf_meminfo_update (limits->memory_bytes, used_bytes);
   /* Allow for bubblewrap's own processes, which RLIMIT_NPROC does not count. */
   if (usage.n_threads > max_threads + 2 * g_hash_table_size (helper->commands))
     {

@@ -167,6 +167,27 @@ test_limit_is_total_memory (void)
                  "300 0\n300\n300\n300\nFalse\n");
 }
 
+static void
+test_available_memory_follows_use (void)
+{
+  assert_prints (
+      "import os, time\n"
+      "def await_available(is_expected):\n"
+      "    while True:\n"
+      "        kib = int(open('/proc/meminfo').read().split('Available:')[1].split()[0])\n"
+      "        size = os.sysconf('SC_AVPHYS_PAGES') * os.sysconf('SC_PAGESIZE')\n"
+      "        assert kib <= 300 << 10 and size <= 300 << 20\n"
+      "        if is_expected(kib >> 10) and is_expected(size >> 20):\n"
+      "            return\n"
+      "        time.sleep(0.01)\n"
+      "data = b'x' * (150 << 20)\n"
+      "await_available(lambda mib: mib < 150)\n"
+      "del data\n"
+      "await_available(lambda mib: mib > 150)\n"
+      "print('done')\n",
+      "done\n");
+}
+
 /* MPI libraries read this line. */
 static void
 test_huge_page_size_is_kept (void)
@@ -206,6 +227,8 @@ main (int argc, char **argv)
     }
   g_test_add_func ("/memory/python-is-not-overcounted", test_python_is_not_overcounted);
   g_test_add_func ("/memory/visible/limit-is-total-memory", test_limit_is_total_memory);
+  g_test_add_func ("/memory/visible/available-memory-follows-use",
+                   test_available_memory_follows_use);
   g_test_add_func ("/memory/visible/huge-page-size-is-kept", test_huge_page_size_is_kept);
   g_test_add_func ("/memory/visible/java-heap-fits", test_java_heap_fits);
   g_test_add_func ("/memory/busy/short-forks-are-not-overcounted",
