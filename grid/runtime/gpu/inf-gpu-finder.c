@@ -15,7 +15,19 @@
 #define PCI_DIR "sys/bus/pci/devices"
 #define DISPLAY_CLASS_PREFIX "0x03"
 #define NVIDIA_VENDOR "0x10de"
-#define LIBRARIES_GLOB "usr/{lib/*-linux-gnu/nvidia/*,lib/*-linux-gnu,lib64,lib}/lib*.so*"
+
+/* These follow NVIDIA's container toolkit, except for firmware and display modules. */
+#define LIBRARIES_GLOB "usr/{lib/*-linux-gnu/nvidia/*,lib/*-linux-gnu,lib64,lib}{,/vdpau}/lib*.so*"
+#define PROGRAMS_GLOB                                                                              \
+  "usr/bin/nvidia-{smi,debugdump,persistenced,cuda-mps-control,cuda-mps-server,imex,imex-ctl}"
+#define SETTINGS_GLOB                                                                              \
+  "{etc,usr/share}/{OpenCL/vendors/nvidia.icd,glvnd/egl_vendor.d/10_nvidia.json,"                  \
+  "vulkan/{icd.d,implicit_layer.d}/nvidia_{icd,icd.x86_64,icd.aarch64,layers}.json,"               \
+  "nvidia/nvoptix.bin}"
+
+/* Programs also load these without the number, but not every host has that link. */
+static const char *const aliased_libraries[]
+    = { "lib/libcuda.so.1", "lib/libnvidia-opticalflow.so.1", NULL };
 
 InfGpuCard *
 inf_gpu_card_new (const char *address)
@@ -99,14 +111,25 @@ is_64_bit (const char *path)
          && identity[EI_CLASS] == ELFCLASS64;
 }
 
-/* The libraries that belong to the loaded kernel module have its version in their names. Each is
- * added under the names of its links too. Returns whether libcuda is among them. */
+/* The libraries that belong to the loaded kernel module have its version in their names. The
+ * compiler for older cards has a version of its own, so it must be beside that libcuda. */
 static gboolean
-add_driver_files (InfDevice *driver, const char *root, const char *version)
+belongs_to_driver (const char *path, const char *version)
+{
+  g_autofree char *suffix = g_strconcat (".so.", version, NULL);
+
+  if (!g_str_has_prefix (strrchr (path, '/'), "/libnvidia-nvvm70.so."))
+    return g_str_has_suffix (path, suffix);
+  g_autofree char *dir = g_path_get_dirname (path);
+  g_autofree char *cuda = g_strconcat (dir, "/libcuda", suffix, NULL);
+  return g_file_test (cuda, G_FILE_TEST_EXISTS);
+}
+
+/* Adds each library under the names of its links too. Returns whether libcuda is among them. */
+static gboolean
+add_libraries (InfDevice *driver, const char *root, const char *version)
 {
   g_auto (GStrv) libraries = list_matches (root, LIBRARIES_GLOB);
-  g_autofree char *suffix = g_strconcat (".so.", version, NULL);
-  g_autofree char *smi = g_build_filename (root, "usr/bin/nvidia-smi", NULL);
   gboolean has_cuda = FALSE;
 
   for (char **path = libraries; *path; path++)
@@ -114,14 +137,47 @@ add_driver_files (InfDevice *driver, const char *root, const char *version)
       g_autofree char *target = realpath (*path, NULL);
       g_autofree char *name = g_strconcat ("lib", strrchr (*path, '/'), NULL);
 
-      if (!target || !g_str_has_suffix (target, suffix) || !is_64_bit (target))
+      if (!target || !belongs_to_driver (target, version) || !is_64_bit (target))
         continue;
       inf_device_add_file (driver, target, name);
       has_cuda |= g_str_equal (name, "lib/libcuda.so.1");
+      if (g_strv_contains (aliased_libraries, name))
+        {
+          g_autofree char *alias = g_strndup (name, strlen (name) - strlen (".1"));
+
+          inf_device_add_file (driver, target, alias);
+        }
     }
-  if (access (smi, X_OK) == 0)
-    inf_device_add_file (driver, smi, "bin/nvidia-smi");
   return has_cuda;
+}
+
+static void
+add_programs (InfDevice *driver, const char *root)
+{
+  g_auto (GStrv) programs = list_matches (root, PROGRAMS_GLOB);
+
+  for (char **path = programs; *path; path++)
+    {
+      g_autofree char *name = g_strconcat ("bin", strrchr (*path, '/'), NULL);
+
+      if (access (*path, X_OK) == 0)
+        inf_device_add_file (driver, *path, name);
+    }
+}
+
+/* The loaders of OpenCL, EGL and Vulkan find the driver through these files. */
+static void
+add_settings (InfDevice *driver, const char *root)
+{
+  g_auto (GStrv) settings = list_matches (root, SETTINGS_GLOB);
+
+  for (char **path = settings; *path; path++)
+    {
+      const char *name = *path + strlen (root);
+
+      if (g_file_test (*path, G_FILE_TEST_IS_REGULAR))
+        inf_device_add_file (driver, *path, name + strspn (name, "/"));
+    }
 }
 
 static void
@@ -147,10 +203,12 @@ describe_nvidia_card (InfGpuCard *card, const char *root)
   g_auto (GStrv) instances = list_matches (dir, instances_glob);
   if (instances[0])
     return g_strdup ("the card is divided with MIG, and only whole cards can be shared");
-  if (!add_driver_files (card->device, root, version))
+  if (!add_libraries (card->device, root, version))
     return g_strdup_printf ("libcuda.so.1 of the loaded driver %s is not installed; install it, or "
                             "reboot if the driver was upgraded",
                             version);
+  add_programs (card->device, root);
+  add_settings (card->device, root);
   g_autofree char *own_node = g_strconcat ("nvidia", minor, NULL);
   add_node (card, root, own_node, FALSE);
   add_node (card, root, "nvidiactl", TRUE);

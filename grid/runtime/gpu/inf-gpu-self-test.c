@@ -173,6 +173,8 @@ set_environment (GSubprocessLauncher *launcher, const InfDevice *device, const c
       g_autofree char *name = g_path_get_basename (file->name);
       g_autofree char *path = g_build_filename (dir, name, NULL);
 
+      if (!g_str_has_prefix (file->name, "lib/"))
+        continue;
       if (symlink (file->host_path, path) < 0)
         return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", path);
     }

@@ -12,7 +12,8 @@ typedef struct
 /**
  * InfDevice:
  * @nodes: (element-type InfDeviceFile): device nodes, which the job finds at /dev/NAME
- * @files: (element-type InfDeviceFile): the driver's files, named lib/NAME or bin/NAME
+ * @files: (element-type InfDeviceFile): the driver's files, named lib/NAME or bin/NAME. Its
+ * settings are named etc/PATH or usr/PATH, and the job finds them at that path below the root
  * @variables: NAME=VALUE for the job's environment
  *
  * A record with what a job needs from its host to use some hardware, such as one or more GPUs.

@@ -265,7 +265,10 @@ inf_sandbox_config_set_device (InfSandboxConfig *config, const InfDevice *device
   for (guint i = 0; i < device->files->len; i++)
     {
       const InfDeviceFile *file = device->files->pdata[i];
-      g_autofree char *path = g_build_filename (INF_DEVICE_DIR, file->name, NULL);
+      gboolean is_setting
+          = g_str_has_prefix (file->name, "etc/") || g_str_has_prefix (file->name, "usr/");
+      g_autofree char *path
+          = g_build_filename (is_setting ? "/" : INF_DEVICE_DIR, file->name, NULL);
 
       inf_sandbox_config_add_bind (config, file->host_path, path);
     }

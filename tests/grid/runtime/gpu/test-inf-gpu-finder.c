@@ -1,6 +1,7 @@
 #include "common/inf-tree.h"
 #include "grid/runtime/gpu/inf-gpu-finder.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 /* A made-up Debian machine. Its minor numbers do not follow the bus, and it has a 32-bit libcuda
@@ -59,11 +60,75 @@ test_finds_nodes_and_driver (void)
   g_assert_false (second->drives_screen);
   const InfDeviceFile *node = first->device->nodes->pdata[0];
   g_assert_cmpstr (node->name, ==, "nvidia1");
-  g_assert_cmpuint (first->device->files->len, ==, 2);
+  g_assert_cmpuint (first->device->files->len, ==, 3);
   const InfDeviceFile *library = first->device->files->pdata[0];
   g_assert_cmpstr (library->name, ==, "lib/libcuda.so.1");
   g_assert_nonnull (strstr (library->host_path, "x86_64"));
   assert_problem (cards, 0, "only NVIDIA");
+}
+
+static int
+compare_names (const void *a, const void *b)
+{
+  return strcmp (*(char *const *)a, *(char *const *)b);
+}
+
+/* Returns: (transfer full): the sorted names of the first NVIDIA card's files, one on each line */
+static char *
+list_files_after (const char *change)
+{
+  g_autoptr (GPtrArray) cards = find_after (change);
+  const InfGpuCard *card = cards->pdata[1];
+  g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
+
+  for (guint i = 0; i < card->device->files->len; i++)
+    g_strv_builder_add (builder, ((InfDeviceFile *)card->device->files->pdata[i])->name);
+  g_auto (GStrv) names = g_strv_builder_end (builder);
+  qsort (names, g_strv_length (names), sizeof *names, compare_names);
+  return g_strjoinv ("\n", names);
+}
+
+static void
+test_finds_files_of_container_toolkit (void)
+{
+  g_autofree char *names = list_files_after (
+      "elf () { mkdir -p \"${1%/*}\"; cp $lib/libcuda.so.1 $1; }\n"
+      "elf $lib/libnvidia-nvvm70.so.4; elf $lib/libnvidia-opticalflow.so.535.216.01\n"
+      "ln -s libnvidia-opticalflow.so.535.216.01 $lib/libnvidia-opticalflow.so.1\n"
+      "elf usr/lib/x86_64-linux-gnu/vdpau/libvdpau_nvidia.so.535.216.01\n"
+      "for name in smi debugdump cuda-mps-control settings; do\n"
+      "  put usr/bin/nvidia-$name ''; chmod +x usr/bin/nvidia-$name\n"
+      "done\n"
+      "put etc/OpenCL/vendors/nvidia.icd ''; put etc/OpenCL/vendors/other.icd ''\n"
+      "put usr/share/glvnd/egl_vendor.d/10_nvidia.json ''; put usr/share/nvidia/nvoptix.bin ''\n"
+      "put usr/share/vulkan/icd.d/nvidia_icd.json ''\n"
+      "ln -s missing usr/share/vulkan/icd.d/nvidia_layers.json");
+
+  g_assert_cmpstr (names, ==,
+                   "bin/nvidia-cuda-mps-control\n"
+                   "bin/nvidia-debugdump\n"
+                   "bin/nvidia-smi\n"
+                   "etc/OpenCL/vendors/nvidia.icd\n"
+                   "lib/libcuda.so\n"
+                   "lib/libcuda.so.1\n"
+                   "lib/libcuda.so.535.216.01\n"
+                   "lib/libnvidia-nvvm70.so.4\n"
+                   "lib/libnvidia-opticalflow.so\n"
+                   "lib/libnvidia-opticalflow.so.1\n"
+                   "lib/libnvidia-opticalflow.so.535.216.01\n"
+                   "lib/libvdpau_nvidia.so.535.216.01\n"
+                   "usr/share/glvnd/egl_vendor.d/10_nvidia.json\n"
+                   "usr/share/nvidia/nvoptix.bin\n"
+                   "usr/share/vulkan/icd.d/nvidia_icd.json");
+}
+
+static void
+test_skips_compiler_of_other_driver (void)
+{
+  g_autofree char *names = list_files_after (
+      "mkdir $lib/../tesla; cp $lib/libcuda.so.1 $lib/../tesla/libnvidia-nvvm70.so.4");
+
+  g_assert_null (strstr (names, "nvvm70"));
 }
 
 static void
@@ -95,6 +160,10 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/gpu-finder/finds-nodes-and-driver", test_finds_nodes_and_driver);
+  g_test_add_func ("/gpu-finder/finds-files-of-container-toolkit",
+                   test_finds_files_of_container_toolkit);
+  g_test_add_func ("/gpu-finder/skips-compiler-of-other-driver",
+                   test_skips_compiler_of_other_driver);
   g_test_add_func ("/gpu-finder/refuses-mig", test_refuses_mig);
   g_test_add_func ("/gpu-finder/refuses-other-driver", test_refuses_other_driver);
   g_test_add_func ("/gpu-finder/refuses-after-upgrade", test_refuses_after_upgrade);

@@ -264,6 +264,26 @@ test_extends_loader_cache (Fixture *fixture)
 }
 
 static void
+test_driver_settings_have_usual_paths (Fixture *fixture)
+{
+  shell (fixture, "umask 022; echo libnvidia-opencl.so.1 >icd; echo {} >json\n"
+                  "sed -i \"s,^files=.*,&;etc/OpenCL/vendors/nvidia.icd=$PWD/icd;"
+                  "etc/vulkan/icd.d/nvidia_icd.json=$PWD/json;"
+                  "usr/share/vulkan/icd.d/nvidia_icd.json=$PWD/json,\" cards");
+  g_autoptr (InfGpuClaim) claim = inf_gpu_pool_claim (fixture->pool, 1, 0);
+  g_autoptr (InfDevice) device = test_claim (claim);
+
+  assert_output (fixture, device, NULL,
+                 "cat /etc/OpenCL/vendors/nvidia.icd /usr/share/vulkan/icd.d/nvidia_icd.json",
+                 "libnvidia-opencl.so.1\n{}\n");
+  /* Two of the files have the same name, which must not disturb the test outside the sandbox. */
+  shell (fixture, "sed -i s/none/sandbox/ nvidia1");
+  g_assert_null (test_claim (claim));
+  const InfGpu *gpu = inf_gpu_pool_list_all (fixture->pool)->pdata[1];
+  g_assert_nonnull (strstr (gpu->problem, "passes outside the sandbox"));
+}
+
+static void
 add_case (const char *path, void (*func) (Fixture *))
 {
   g_test_add (path, Fixture, (gconstpointer)func, set_up, run_case, tear_down);
@@ -283,5 +303,6 @@ main (int argc, char **argv)
   add_case ("/gpu-pool/cancelling-withdraws-nothing", test_cancelling_withdraws_nothing);
   add_case ("/gpu-pool/job-reaches-only-its-cards", test_job_reaches_only_its_cards);
   add_case ("/gpu-pool/extends-loader-cache", test_extends_loader_cache);
+  add_case ("/gpu-pool/driver-settings-have-usual-paths", test_driver_settings_have_usual_paths);
   return g_test_run ();
 }
