@@ -21,10 +21,14 @@ typedef struct CUmod_st *CUmodule;
 typedef struct CUfunc_st *CUfunction;
 typedef struct CUstream_st *CUstream;
 
+#define INF_CUDA_OUT_OF_MEMORY 2
+/* For example, the card is in exclusive mode and another process has it. */
+#define INF_CUDA_DEVICE_UNAVAILABLE 46
 #define INF_CUDA_CAPABILITY_MAJOR 75
 #define INF_CUDA_CAPABILITY_MINOR 76
 
 #ifdef INF_USE_CUDA_H
+_Static_assert(INF_CUDA_OUT_OF_MEMORY == CUDA_ERROR_OUT_OF_MEMORY, "out of memory");
 _Static_assert(INF_CUDA_CAPABILITY_MAJOR == CU_DEVICE_ATTRIBUTE_COMPUTE_CAPABILITY_MAJOR, "major");
 _Static_assert(INF_CUDA_CAPABILITY_MINOR == CU_DEVICE_ATTRIBUTE_COMPUTE_CAPABILITY_MINOR, "minor");
 #endif

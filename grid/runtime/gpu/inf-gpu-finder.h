@@ -7,6 +7,7 @@
  * @address: the PCI address
  * @device: what a job needs to use only this card
  * @problem: (nullable): why the card cannot be offered
+ * @is_busy: whether @problem may pass once other programs release the card
  * @model: (nullable): set by a successful self-test, like @memory_bytes and @details
  *
  * What is known about a card at one moment.
@@ -17,6 +18,7 @@ typedef struct
   gboolean drives_screen;
   InfDevice *device;
   char *problem;
+  gboolean is_busy;
   char *model;
   guint64 memory_bytes;
   char *details;

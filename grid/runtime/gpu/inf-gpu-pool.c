@@ -1,11 +1,15 @@
 #include "grid/runtime/gpu/inf-gpu-pool.h"
 
+#include "common/inf-clock.h"
 #include "common/inf-error.h"
 #include "grid/runtime/gpu/inf-gpu-finder.h"
 #include "grid/runtime/gpu/inf-gpu-self-test.h"
 
 /* A card is offered while it is enabled and its last self-test has passed. A scan tests all enabled
- * cards, and a claim tests its own. Both do so in a thread that gets only addresses. */
+ * cards, a claim tests its own, and a retry tests those that were busy. Each does so in a thread
+ * that gets only addresses. */
+
+#define RETRY_DELAY_MS (5 * 60 * 1000)
 
 struct _InfGpuPool
 {
@@ -18,6 +22,8 @@ struct _InfGpuPool
   gboolean is_scanning;
   GPtrArray *waiting; /* the GTasks that wait for the scan */
   guint changed_id;
+  guint retry_id;
+  gboolean is_retrying;
 };
 
 struct _InfGpuClaim
@@ -55,6 +61,7 @@ inf_gpu_pool_finalize (GObject *object)
   InfGpuPool *self = INF_GPU_POOL (object);
 
   g_clear_handle_id (&self->changed_id, g_source_remove);
+  g_clear_handle_id (&self->retry_id, g_source_remove);
   g_strfreev (self->enabled);
   g_ptr_array_unref (self->offered);
   g_ptr_array_unref (self->all);
@@ -102,6 +109,14 @@ emit_changed (gpointer user_data)
   g_signal_emit_by_name (self, "changed");
 }
 
+static gboolean
+needs_retry (const InfGpu *gpu)
+{
+  return gpu->is_busy && gpu->is_enabled && !gpu->is_taken;
+}
+
+static void retry_busy (gpointer user_data);
+
 static void
 update (InfGpuPool *self)
 {
@@ -115,6 +130,9 @@ update (InfGpuPool *self)
       gpu->has_passed &= gpu->is_enabled;
       if (gpu->has_passed && self->offered->len < INF_GPU_MAX_CARDS)
         g_ptr_array_add (self->offered, gpu);
+      if (needs_retry (gpu) && self->retry_id == 0 && !self->is_retrying)
+        self->retry_id
+            = g_timeout_add_once (inf_clock_scale_timeout (RETRY_DELAY_MS), retry_busy, self);
     }
   if (self->changed_id == 0)
     self->changed_id = g_idle_add_once (emit_changed, self);
@@ -144,11 +162,13 @@ store_results (InfGpuPool *self, const GPtrArray *cards)
     {
       const InfGpuCard *card = cards->pdata[i];
       InfGpu *gpu = ensure_gpu (self, card->address);
+      gboolean is_still_busy = gpu->is_busy && card->is_busy;
 
       gpu->drives_screen = card->drives_screen;
       gpu->has_passed = card->model != NULL;
+      gpu->is_busy = card->is_busy;
       inf_set_string (&gpu->problem, g_strdup (card->problem ?: ""));
-      if (card->problem && is_listed (self->enabled, card->address))
+      if (card->problem && !is_still_busy && is_listed (self->enabled, card->address))
         g_message ("GPU %s is not offered: %s", card->address, card->problem);
       if (!gpu->has_passed)
         continue;
@@ -214,6 +234,36 @@ start_survey (InfGpuPool *self, const Survey *survey, GCancellable *cancellable,
 
   g_task_set_task_data (task, g_memdup2 (survey, sizeof *survey), survey_free);
   g_task_run_in_thread (task, run_survey);
+}
+
+static void
+on_retried (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  InfGpuPool *self = INF_GPU_POOL (source);
+  const Survey *survey = g_task_get_task_data (G_TASK (result));
+
+  self->is_retrying = FALSE;
+  store_results (self, survey->cards);
+}
+
+/* A scan would also test the cards that have failed, which stay withdrawn. */
+static void
+retry_busy (gpointer user_data)
+{
+  InfGpuPool *self = user_data;
+  g_autoptr (GStrvBuilder) addresses = g_strv_builder_new ();
+
+  self->retry_id = 0;
+  for (guint i = 0; i < self->all->len; i++)
+    {
+      const InfGpu *gpu = self->all->pdata[i];
+
+      if (needs_retry (gpu))
+        g_strv_builder_add (addresses, gpu->address);
+    }
+  const Survey survey = { g_strv_builder_end (addresses), g_new0 (char *, 1) };
+  self->is_retrying = TRUE;
+  start_survey (self, &survey, NULL, on_retried, NULL);
 }
 
 /* Returns: (transfer full): the addresses of those @gpus that a claim has */
@@ -509,7 +559,7 @@ on_claim_tested (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 /* Finds the driver's files anew, and runs the self-test on each card. A card that fails is
- * withdrawn until the next scan. */
+ * withdrawn until the next scan, or until a retry passes if it was only busy. */
 void
 inf_gpu_claim_test_async (InfGpuClaim *claim, GCancellable *cancellable,
                           GAsyncReadyCallback callback, gpointer user_data)

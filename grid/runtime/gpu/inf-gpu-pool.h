@@ -12,6 +12,7 @@
  * @is_taken: whether a claim has the card
  * @is_enabled: whether the owner shares the card
  * @has_passed: whether its last self-test succeeded
+ * @is_busy: whether that test failed only because the card was in use; the pool then repeats it
  * @details: its compute capability and the CUDA version, for people
  * @problem: why the last self-test failed, or ""
  *
@@ -26,6 +27,7 @@ typedef struct
   gboolean is_taken;
   gboolean is_enabled;
   gboolean has_passed;
+  gboolean is_busy;
   char *details;
   char *problem;
 } InfGpu;

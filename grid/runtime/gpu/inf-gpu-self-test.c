@@ -14,6 +14,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/wait.h>
+#include <sysexits.h>
 #include <unistd.h>
 
 /* Runs infinity-gpu-test in a sandbox with the host's own software. If that fails, it runs again
@@ -117,7 +118,8 @@ read_output (Run *run, int wait_status, GError **error)
   if (status > 128)
     inf_error_set (error, INF_ERROR_FAILED, "crashed with signal %d", status - 128);
   else
-    inf_error_set (error, INF_ERROR_FAILED, "%s", *line ? line : "failed without a message");
+    inf_error_set (error, status == EX_TEMPFAIL ? INF_ERROR_BUSY : INF_ERROR_FAILED, "%s",
+                   *line ? line : "failed without a message");
   return NULL;
 }
 
@@ -280,7 +282,14 @@ inf_gpu_self_test_run (InfGpuCard *card, GCancellable *cancellable)
   if (inside && parse_result (card, inside, &inside_error))
     return;
   g_autofree char *outside = run_with_dir (run_outside, card, cancellable, &outside_error);
-  if (outside)
+  gboolean is_busy_outside = g_error_matches (outside_error, INF_ERROR, INF_ERROR_BUSY);
+  /* The other program may have ended between the two runs. */
+  card->is_busy
+      = g_error_matches (inside_error, INF_ERROR, INF_ERROR_BUSY) && (outside || is_busy_outside);
+  if (card->is_busy && is_busy_outside)
+    card->problem = g_strdup_printf (
+        "the card is busy, and will be tested again in a few minutes: %s", inside_error->message);
+  else if (outside)
     card->problem = g_strdup_printf ("the self-test passes outside the sandbox, so the card works "
                                      "and Infinity cannot use it. Inside: %s",
                                      inside_error->message);

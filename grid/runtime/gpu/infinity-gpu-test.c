@@ -4,6 +4,8 @@
  *
  *   ok, the model, the memory in bytes, other details
  *
+ * The exit status is EX_TEMPFAIL if the card is in use or its memory is full.
+ *
  * `infinity-gpu-test --kernel` prints the kernel, for an assembler. */
 
 #include "grid/runtime/gpu/inf-cuda.h"
@@ -13,6 +15,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sysexits.h>
 #include <unistd.h>
 
 #define N_THREADS 256
@@ -62,7 +65,8 @@ check_result (const char *call, CUresult result)
     return;
   FUNCTION (cuGetErrorName) (result, &name);
   printf ("%s returned %d (%s) with CUDA %s\n", call, result, name ?: "unknown", driver_version);
-  exit (EXIT_FAILURE);
+  bool is_busy = result == INF_CUDA_OUT_OF_MEMORY || result == INF_CUDA_DEVICE_UNAVAILABLE;
+  exit (is_busy ? EX_TEMPFAIL : EXIT_FAILURE);
 }
 
 static void

@@ -7,7 +7,8 @@
  *   ADDRESS MEMORY-BYTES FAULT MODEL
  *
  * FAULT is "none", the name of a function that fails, "wrong" for wrong numbers, "crash", "hang",
- * or "sandbox" for a failure only inside a sandbox. */
+ * or "sandbox" for a failure only inside a sandbox. With "full" or "exclusive", another program has
+ * all the card's memory, or the card itself. */
 
 #include "grid/runtime/gpu/inf-cuda.h"
 
@@ -26,6 +27,8 @@
 enum
 {
   SUCCESS = 0,
+  OUT_OF_MEMORY = 2,
+  DEVICE_UNAVAILABLE = 46,
   NO_DEVICE = 100,
   INVALID_DEVICE = 101,
   OPERATING_SYSTEM = 304,
@@ -164,6 +167,10 @@ CUresult
 cuDevicePrimaryCtxRetain (CUcontext *ret_context, CUdevice device)
 {
   *ret_context = NULL;
+  if (has_fault ("full"))
+    return OUT_OF_MEMORY;
+  if (has_fault ("exclusive"))
+    return DEVICE_UNAVAILABLE;
   return is_in_sandbox && has_fault ("sandbox") ? OPERATING_SYSTEM : RESULT;
 }
 

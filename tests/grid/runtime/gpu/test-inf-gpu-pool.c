@@ -201,6 +201,29 @@ test_failure_withdraws (Fixture *fixture)
 }
 
 static void
+test_only_busy_card_is_tested_again (Fixture *fixture)
+{
+  const InfGpu *busy = inf_gpu_pool_list_all (fixture->pool)->pdata[0];
+  const InfGpu *broken = inf_gpu_pool_list_all (fixture->pool)->pdata[1];
+  InfGpuClaim *claim = inf_gpu_pool_claim (fixture->pool, 2, 0);
+
+  shell (fixture, "sed -i s/none/full/ nvidia0; sed -i s/none/wrong/ nvidia1");
+  g_assert_null (test_claim (claim));
+  inf_gpu_claim_free (claim);
+  g_assert_nonnull (strstr (busy->problem, "the card is busy"));
+  g_assert_cmpuint (count_free (fixture->pool, 0), ==, 0);
+
+  shell (fixture, "sed -i s/full/exclusive/ nvidia0; sed -i s/wrong/none/ nvidia1");
+  while (!strstr (busy->problem, "returned 46"))
+    g_main_context_iteration (NULL, TRUE);
+  shell (fixture, "sed -i s/exclusive/none/ nvidia0");
+  while (!inf_gpu_is_free (fixture->pool, busy))
+    g_main_context_iteration (NULL, TRUE);
+  g_assert_cmpstr (busy->problem, ==, "");
+  g_assert_false (broken->has_passed);
+}
+
+static void
 test_cancelling_withdraws_nothing (Fixture *fixture)
 {
   InfGpuClaim *claim = inf_gpu_pool_claim (fixture->pool, 1, 0);
@@ -294,12 +317,14 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   g_assert_cmpint (argc, ==, 3);
+  g_setenv ("INFINITY_TIMEOUT_SCALE", "0.01", TRUE);
   library = g_canonicalize_filename (argv[1], NULL);
   list_cards = g_canonicalize_filename (argv[2], NULL);
   add_case ("/gpu-pool/counts-free-cards", test_counts_free_cards);
   add_case ("/gpu-pool/owner-revokes", test_owner_revokes);
   add_case ("/gpu-pool/enabled-again-while-taken", test_enabled_again_while_taken);
   add_case ("/gpu-pool/failure-withdraws", test_failure_withdraws);
+  add_case ("/gpu-pool/only-busy-card-is-tested-again", test_only_busy_card_is_tested_again);
   add_case ("/gpu-pool/cancelling-withdraws-nothing", test_cancelling_withdraws_nothing);
   add_case ("/gpu-pool/job-reaches-only-its-cards", test_job_reaches_only_its_cards);
   add_case ("/gpu-pool/extends-loader-cache", test_extends_loader_cache);
