@@ -308,6 +308,16 @@ fetch_plan (const InfJobSpec *spec, GError **error)
   return view;
 }
 
+static gboolean
+lacks_cores (const InfCause *cause)
+{
+  for (; cause; cause = cause->then)
+    if (inf_cause_is (cause, INF_CAUSE_TOO_MANY_RANKS)
+        || inf_cause_is (cause, INF_CAUSE_EXCESS_CORES))
+      return TRUE;
+  return FALSE;
+}
+
 /* Returns the job's plan. Fails if the job can never fit and may not wait for more hosts. Sets
  * the maximum cost of @spec, so that the planned one binds even if prices change meanwhile. */
 static InfPlanView *
@@ -328,7 +338,7 @@ check_plan (InfJobSpec *spec, GError **error)
                      spec->step_slots, (guint)plan->cause->found);
       return NULL;
     }
-  if (spec->gpus > 0 && inf_cause_is (plan->cause, INF_CAUSE_TOO_MANY_RANKS))
+  if (spec->gpus > 0 && lacks_cores (plan->cause))
     inf_terminal_message ("A job with GPUs runs on one host, so only that host's cores count.");
   /* Hosts come and go, but a grid without cards is unlikely to get one while the job waits. */
   gboolean may_wait

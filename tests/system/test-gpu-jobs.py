@@ -133,7 +133,7 @@ def choice_of_card(grid):
     expect_words(run("--gpus small:1 --gpu-memory 5G ./cards"), "Running on ash")
     expect_words(run("--gpus a100:1 ./cards"), "type 'a100'", "got Big 100")
     expect_words(run("--gpus 1 --gpu-memory 30G ./cards", 125), "of video memory")
-    expect_words(run("--gpus 1 -n 3 ./cards", 125), "runs on one host", "2 of 3")
+    expect_words(run("--gpus 1 -n 3 ./cards", 125), "runs on one host", "at most 2 possible")
     expect_words(run("--gpus 1 sh -c './cards; exit 3'", 3), "--gpus 'Small 10:1'")
 
 
