@@ -12,5 +12,6 @@ opens_sources = write_mark_source + files(
   'inf-memory-calls.c',
   'inf-resolver-calls.c',
   'inf-seeks.c',
+  'inf-yield.c',
   'infinity-opens.c')
 opens_versions = meson.current_source_dir() / 'infinity-opens.map'
