@@ -123,15 +123,16 @@ def hpc_challenge(options: argparse.Namespace, lab: LabGrid, hosts: list[str]) -
         return f"{text}\nelapsed {elapsed}"
 
     report = pathlib.Path(lab.directory, "hpccoutf.txt")
-    problem = re.sub(r"(?m)^\d+( +Ps)", r"1\1", re.sub(r"(?m)^\d+( +Ns)", r"2000\1", HPCC_INPUT.read_text("ascii")))
+    problem = re.sub(r"(?m)^\d+( +Ps)", r"1\1", HPCC_INPUT.read_text("ascii"))  # for two ranks, not four
     report.with_name("hpccinf.txt").write_text(problem, "ascii")
     for host in hosts:
         lab.on(host, lab.infinity, "host", "set", "--direct-sockets", "yes")
     ours = [*lab.enter(SUBMITTER), "env", "-C", lab.directory, lab.infinity, "run", "--quiet", "--host", ",".join(hosts),
             "-n", "2", "--input", "hpccinf.txt", "hpcc"]
     with openssh.Servers(lab, hosts) as servers:
-        theirs = by_mpiexec(lab, hosts, ["hpcc"], remote_shell("ssh", f"-F {servers.client_config}"))
-        rounds = [{ENCRYPTED: run_timed(ours), OVER_SSH: run_timed(theirs)} for _ in range(min(options.rounds, 5))]
+        theirs = by_mpiexec(lab, [lab.addresses[host] for host in hosts], ["hpcc"],
+                            remote_shell("ssh", f"-F {servers.client_config}"))
+        rounds = [{ENCRYPTED: run_timed(ours), OVER_SSH: run_timed(theirs)} for _ in range(options.rounds)]
     check_path(lab, ENCRYPTED)
     yield from compare(rounds, "HPC Challenge, its FFT", "Gflop/s", {ENCRYPTED: ">= 0.7"}, "MPIFFT_Gflops", against=OVER_SSH)
     yield from compare(rounds, "HPC Challenge, whole command", "s", {ENCRYPTED: "<= 1.3"}, "elapsed", against=OVER_SSH)

@@ -1,5 +1,6 @@
 /* The other functions of the C library that move data on a socket, duplicate it, or leave it to
- * another program. On an encrypted socket, they fail with EPERM. */
+ * another program. On an encrypted socket, they fail with EPERM. Those that may close one
+ * notify the table. */
 
 #include "grid/runtime/preload/inf-intercept.h"
 
@@ -141,8 +142,6 @@ GUARD (int, lio_listio64,
        (mode, requests, n, event), refuse_requests ((struct aiocb *const *)requests, n), -1)
 
 GUARD_FD (int, dup, (int fd), (fd))
-GUARD_FD (int, dup2, (int fd, int copy), (fd, copy))
-GUARD_FD (int, dup3, (int fd, int copy, int flags), (fd, copy, flags))
 GUARD (FILE *, fdopen, (int fd, const char *mode), (fd, mode), inf_seal_table_refuse (fd), NULL)
 GUARD (int, posix_spawn_file_actions_adddup2,
        (posix_spawn_file_actions_t *actions, int fd, int copy), (actions, fd, copy),
@@ -173,6 +172,46 @@ INF_INTERCEPT (void, backtrace_symbols_fd, (void *const *frames, int n_frames, i
 {
   if (!inf_seal_table_has (fd))
     INF_NEXT (backtrace_symbols_fd) (frames, n_frames, fd);
+}
+
+/* Evaluates a @call that may close descriptors. */
+#define CLOSING(call) (inf_seal_table_doubt (), end_closing (call))
+
+static long
+end_closing (long result)
+{
+  inf_seal_table_doubt ();
+  return result;
+}
+
+INF_INTERCEPT (int, close, (int fd))
+{
+  return CLOSING (INF_NEXT (close) (fd));
+}
+
+INF_INTERCEPT (int, close_range, (unsigned first_fd, unsigned last_fd, int flags))
+{
+  return syscall (SYS_close_range, first_fd, last_fd, flags);
+}
+
+INF_INTERCEPT (int, dup2, (int fd, int copy))
+{
+  return inf_seal_table_refuse (fd) ? -1 : CLOSING (INF_NEXT (dup2) (fd, copy));
+}
+
+INF_INTERCEPT (int, dup3, (int fd, int copy, int flags))
+{
+  return inf_seal_table_refuse (fd) ? -1 : CLOSING (INF_NEXT (dup3) (fd, copy, flags));
+}
+
+INF_INTERCEPT (void, closefrom, (int first_fd))
+{
+  inf_seal_table_doubt ();
+  if (INF_NEXT (closefrom))
+    INF_NEXT (closefrom) (first_fd);
+  else
+    close_range (first_fd, ~0U, 0);
+  inf_seal_table_doubt ();
 }
 
 static bool
@@ -251,6 +290,13 @@ refuse_syscall (long number, const long *arguments)
     }
 }
 
+static long
+call_next (long number, const long *arguments)
+{
+  return INF_NEXT (syscall) (number, arguments[0], arguments[1], arguments[2], arguments[3],
+                             arguments[4], arguments[5]);
+}
+
 INF_INTERCEPT (long, syscall, (long number, ...))
 {
   long arguments[N_SYSCALL_ARGUMENTS];
@@ -262,6 +308,7 @@ INF_INTERCEPT (long, syscall, (long number, ...))
   va_end (list);
   if (refuse_syscall (number, arguments))
     return -1;
-  return INF_NEXT (syscall) (number, arguments[0], arguments[1], arguments[2], arguments[3],
-                             arguments[4], arguments[5]);
+  bool may_close = number == SYS_close || number == SYS_close_range || number == SYS_dup2
+                   || number == SYS_dup3;
+  return may_close ? CLOSING (call_next (number, arguments)) : call_next (number, arguments);
 }

@@ -48,7 +48,7 @@ inf_seal_cipher_encrypt (InfSealCipher *self, InfSealPart part, uint8_t *to, con
   self->aead->encrypt (self->state, nonce, to, from, size_bytes, to + size_bytes);
 }
 
-/* @from: the ciphertext and then its tag. If they don't match, it zeroes @to and returns false. */
+/* @from: the ciphertext and then its tag. If they don't match, it returns false. */
 bool
 inf_seal_cipher_decrypt (InfSealCipher *self, InfSealPart part, void *to, const uint8_t *from,
                          size_t size_bytes)
@@ -56,10 +56,7 @@ inf_seal_cipher_decrypt (InfSealCipher *self, InfSealPart part, void *to, const 
   uint8_t nonce[INF_AEAD_NONCE_BYTES];
 
   make_nonce (self, part, nonce);
-  if (self->aead->decrypt (self->state, nonce, to, from, size_bytes, from + size_bytes))
-    return true;
-  memset (to, 0, size_bytes);
-  return false;
+  return self->aead->decrypt (self->state, nonce, to, from, size_bytes, from + size_bytes);
 }
 
 /* Both ends derive the next key from the last, as in the Noise protocol (Perrin 2018, 4.2). */

@@ -39,29 +39,17 @@ read_header (InfSealReader *self)
   return INF_SEAL_READER_BODY;
 }
 
-/* Decrypts straight into @space if the data fits into its next piece, and otherwise in place. */
+/* Decrypts in place. In the program's buffer, another thread could see forged data. */
 static InfSealReaderState
-read_body (InfSealReader *self, InfSealCursor *space)
+read_body (InfSealReader *self)
 {
   uint8_t *body = self->buffer + self->start;
-  InfSealCursor after = *space;
-  struct iovec piece = { 0 };
 
   if (count_buffered (self) < self->data_bytes + INF_AEAD_TAG_BYTES)
     return INF_SEAL_READER_BODY;
-  if (after.left_bytes > 0)
-    piece = inf_seal_cursor_take (&after, self->data_bytes);
-  bool fits = piece.iov_len == self->data_bytes;
-  if (!inf_seal_cipher_decrypt (&self->cipher, INF_SEAL_PART_BODY, fits ? piece.iov_base : body,
-                                body, self->data_bytes))
+  if (!inf_seal_cipher_decrypt (&self->cipher, INF_SEAL_PART_BODY, body, body, self->data_bytes))
     return INF_SEAL_READER_DAMAGED;
   inf_seal_cipher_end_record (&self->cipher);
-  if (fits)
-    {
-      *space = after;
-      self->start += self->data_bytes;
-      self->data_bytes = 0;
-    }
   return INF_SEAL_READER_DATA;
 }
 
@@ -113,7 +101,7 @@ inf_seal_reader_deliver (InfSealReader *self, InfSealCursor *space)
           self->state = read_header (self);
           break;
         case INF_SEAL_READER_BODY:
-          self->state = read_body (self, space);
+          self->state = read_body (self);
           break;
         case INF_SEAL_READER_DATA:
           self->state = read_data (self, space);

@@ -1,31 +1,20 @@
-#include "grid/runtime/preload/inf-intercept.h"
-
 #include "grid/runtime/seal/inf-seal-table.h"
 
 #include <errno.h>
-#include <stdatomic.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
-/* The kernel zeroes an #InfSealedSocket in a forked child, so no nonce can be used there again. The
- * child still has the entry, and so refuses the descriptor until it stands for something else. */
+/* An entry counts only while its descriptor has the cookie. The kernel zeroes an #InfSealedSocket
+ * in a forked child, so no nonce can be used there again. */
 typedef struct
 {
   _Atomic uint64_t cookie;         /* the socket's SO_COOKIE, or 0 */
-  InfSealedSocket *_Atomic socket; /* never unmapped, because another thread may be using it */
-  pid_t owner;
+  InfSealedSocket *_Atomic socket; /* kept for the next socket with this number */
+  _Atomic uint64_t checked_at;     /* @n_closes when the cookie last matched */
 } Entry;
 
 static Entry entries[INF_SEAL_TABLE_SIZE];
-
-static Entry *
-find_entry (int fd)
-{
-  bool is_used = fd >= 0 && fd < INF_SEAL_TABLE_SIZE && entries[fd].cookie != 0;
-
-  return is_used ? &entries[fd] : NULL;
-}
+static _Atomic uint64_t n_closes = 1;
 
 /* Returns 0 if @fd is not a socket. */
 static uint64_t
@@ -64,27 +53,39 @@ inf_seal_table_add (int fd, const InfAead *aead, const InfSealKeys *keys)
     entry->socket = map_socket ();
   if (!entry->socket)
     return false;
-  entry->owner = getpid ();
   entry->cookie = get_cookie (fd);
   return entry->cookie != 0 && inf_sealed_socket_open (entry->socket, fd, aead, keys);
-}
-
-/* Returns: (nullable): the socket, if this process can send and receive on it */
-InfSealedSocket *
-inf_seal_table_find (int fd)
-{
-  Entry *entry = find_entry (fd);
-
-  return entry && entry->socket->is_open ? entry->socket : NULL;
 }
 
 /* Returns whether @fd is an encrypted socket, even if it is only inherited. */
 bool
 inf_seal_table_has (int fd)
 {
-  Entry *entry = find_entry (fd);
+  if (fd < 0 || fd >= INF_SEAL_TABLE_SIZE || entries[fd].cookie == 0)
+    return false;
+  Entry *entry = &entries[fd];
+  uint64_t now = n_closes;
+  if (entry->checked_at == now)
+    return true;
+  if (entry->cookie != get_cookie (fd))
+    return false;
+  entry->checked_at = now;
+  return true;
+}
 
-  return entry && entry->cookie == get_cookie (fd);
+/* Call this before and after anything that may close a descriptor. Checking the cookie for every
+ * message instead would add a tenth to a round trip. */
+void
+inf_seal_table_doubt (void)
+{
+  n_closes++;
+}
+
+/* Returns: (nullable): the socket of @fd. It is not open if it is only inherited */
+InfSealedSocket *
+inf_seal_table_find (int fd)
+{
+  return inf_seal_table_has (fd) ? entries[fd].socket : NULL;
 }
 
 /* Like inf_seal_table_has(), and sets errno for a call that therefore fails. */
@@ -95,22 +96,4 @@ inf_seal_table_refuse (int fd)
     return false;
   errno = EPERM;
   return true;
-}
-
-/* Like close(), for any descriptor. */
-int
-inf_seal_table_close (int fd)
-{
-  Entry *entry = find_entry (fd);
-
-  /* The child of vfork() shares the table with its parent. */
-  if (!entry || entry->owner != getpid ())
-    return INF_NEXT (close) (fd);
-
-  /* Other threads are refused until the socket is closed, and may reuse its number from then on. */
-  uint64_t cookie = entry->cookie;
-  entry->socket->is_open = false;
-  int result = INF_NEXT (close) (fd);
-  atomic_compare_exchange_strong (&entry->cookie, &cookie, 0);
-  return result;
 }

@@ -9,5 +9,5 @@
 bool inf_seal_table_add (int fd, const InfAead *aead, const InfSealKeys *keys);
 InfSealedSocket *inf_seal_table_find (int fd);
 bool inf_seal_table_has (int fd);
+void inf_seal_table_doubt (void);
 bool inf_seal_table_refuse (int fd);
-int inf_seal_table_close (int fd);

@@ -5,6 +5,7 @@
 #include "grid/runtime/seal/inf-seal-protocol.h"
 
 #include <dlfcn.h>
+#include <link.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,16 +15,37 @@
 
 static const InfAead *_Atomic cipher_library;
 
-/* Returns the name of the file that contains @address, without its directory. */
+typedef struct
+{
+  ElfW (Addr) address;
+  const char *path;
+} Search;
+
+static int
+search_library (struct dl_phdr_info *library, size_t size_bytes, void *data)
+{
+  Search *search = data;
+
+  for (int i = 0; i < library->dlpi_phnum; i++)
+    {
+      const ElfW (Phdr) *segment = &library->dlpi_phdr[i];
+      ElfW (Addr) offset = search->address - library->dlpi_addr - segment->p_vaddr;
+
+      if (segment->p_type == PT_LOAD && offset < segment->p_memsz)
+        search->path = library->dlpi_name;
+    }
+  return search->path != NULL;
+}
+
+/* Returns the name of the library that contains @address, without its directory. dladdr() would
+ * deadlock in a thread that a library's constructor waits for. */
 static const char *
 name_library (const void *address)
 {
-  Dl_info info;
+  Search search = { (ElfW (Addr))address };
 
-  /* Before glibc 2.34, dladdr() is in libdl, which the transports load. */
-  if (!INF_NEXT (dladdr) || !INF_NEXT (dladdr) (address, &info) || !info.dli_fname)
-    return "";
-  return basename (info.dli_fname);
+  dl_iterate_phdr (search_library, &search);
+  return search.path ? basename (search.path) : "";
 }
 
 static bool
@@ -75,7 +97,8 @@ inf_seal_transport_admit (const void *caller)
 {
   static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 
-  if (!is_transport (name_library (caller)))
+  /* Before glibc 2.34, dlopen() is in libdl, which the transports load. */
+  if (!is_transport (name_library (caller)) || !INF_NEXT (dlopen))
     return NULL;
   pthread_mutex_lock (&lock);
   if (!cipher_library && has_own_data_calls ())

@@ -4,6 +4,8 @@
 
 #include <errno.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
+#include <unistd.h>
 
 #define SUPPORTED_FLAGS (MSG_DONTWAIT | MSG_NOSIGNAL)
 
@@ -14,6 +16,7 @@ inf_sealed_socket_open (InfSealedSocket *self, int fd, const InfAead *aead, cons
   pthread_mutex_lock (&self->writer_lock);
   pthread_mutex_lock (&self->reader_lock);
   self->fd = fd;
+  self->send_errno = 0;
   self->is_open = inf_seal_writer_start (&self->writer, aead, keys->send)
                   && inf_seal_reader_start (&self->reader, aead, keys->receive);
   pthread_mutex_unlock (&self->reader_lock);
@@ -21,18 +24,36 @@ inf_sealed_socket_open (InfSealedSocket *self, int fd, const InfAead *aead, cons
   return self->is_open;
 }
 
+/* A thread could be cancelled in send() or recv(), and would then keep its lock. */
+static ssize_t
+call_kernel (InfSealedSocket *self, long number, struct iovec buffer, long flags)
+{
+  return INF_NEXT (syscall) (number, (long)self->fd, buffer.iov_base, buffer.iov_len, flags, NULL,
+                             NULL);
+}
+
 static ssize_t
 send_records (InfSealedSocket *self, InfSealCursor data, int flags)
 {
   size_t offered_bytes = data.left_bytes;
 
+  if (self->send_errno != 0)
+    {
+      errno = self->send_errno;
+      return -1;
+    }
   if (!inf_seal_writer_is_continued_by (&self->writer, data))
     return INF_SEALED_BYTE_CHANGED;
   while (data.left_bytes > 0)
     {
       struct iovec unsent = inf_seal_writer_prepare (&self->writer, &data);
-      ssize_t sent_bytes = INF_NEXT (send) (self->fd, unsent.iov_base, unsent.iov_len, flags);
+      ssize_t sent_bytes = call_kernel (self, SYS_sendto, unsent, flags);
 
+      if (sent_bytes < 0 && errno != EAGAIN && errno != EINTR)
+        {
+          self->send_errno = errno;
+          return -1;
+        }
       if (sent_bytes < 0)
         break;
       inf_seal_writer_advance (&self->writer, &data, sent_bytes);
@@ -56,8 +77,8 @@ receive_records (InfSealedSocket *self, InfSealCursor space, int flags)
       if (buffer.iov_len == 0)
         return delivered_bytes;
 
-      ssize_t received_bytes = INF_NEXT (recv) (self->fd, buffer.iov_base, buffer.iov_len,
-                                                delivered_bytes > 0 ? MSG_DONTWAIT : flags);
+      ssize_t received_bytes
+          = call_kernel (self, SYS_recvfrom, buffer, delivered_bytes > 0 ? MSG_DONTWAIT : flags);
       bool has_ended = received_bytes == 0 || (received_bytes < 0 && errno == ECONNRESET);
       if (has_ended && delivered_bytes == 0 && inf_seal_reader_is_within_record (&self->reader))
         return INF_SEALED_INCOMPLETE;
@@ -73,9 +94,9 @@ static ssize_t
 transfer (InfSealedSocket *self, pthread_mutex_t *lock, typeof (send_records) *function,
           InfSealCursor cursor, int flags)
 {
-  if (flags & ~SUPPORTED_FLAGS)
+  if (!self->is_open || (flags & ~SUPPORTED_FLAGS))
     {
-      errno = EOPNOTSUPP;
+      errno = self->is_open ? EOPNOTSUPP : EPERM;
       return -1;
     }
   if (cursor.left_bytes == 0)

@@ -18,7 +18,7 @@ enum
  * InfSealedSocket:
  *
  * Sends and receives records on a stream socket, for any number of threads. It starts as zeros,
- * which mean that it is not open, and can be opened again and again.
+ * which mean that it is not open and fails with EPERM. It can be opened again and again.
  */
 typedef struct
 {
@@ -26,6 +26,7 @@ typedef struct
   int fd;
   pthread_mutex_t writer_lock;
   InfSealWriter writer;
+  int send_errno; /* why a record can never be finished, or 0 */
   pthread_mutex_t reader_lock;
   InfSealReader reader;
 } InfSealedSocket;

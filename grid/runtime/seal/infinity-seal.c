@@ -96,11 +96,11 @@ accept_for (const void *caller, int listener_fd, struct sockaddr *address, sockl
       int stream_fd = fd;
 
       fd = INF_NEXT (fcntl) (stream_fd, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
-      INF_NEXT (close) (stream_fd);
+      close (stream_fd);
     }
   if (fd < 0 || inf_seal_table_add (fd, aead, &keys))
     return fd;
-  inf_seal_table_close (fd);
+  close (fd);
   errno = ENOMEM;
   return -1;
 }
@@ -113,11 +113,6 @@ INF_INTERCEPT (int, accept, (int fd, __SOCKADDR_ARG address, socklen_t *size))
 INF_INTERCEPT (int, accept4, (int fd, __SOCKADDR_ARG address, socklen_t *size, int flags))
 {
   return accept_for (CALLER, fd, address.__sockaddr__, size, flags);
-}
-
-INF_INTERCEPT (int, close, (int fd))
-{
-  return inf_seal_table_close (fd);
 }
 
 static void
@@ -181,7 +176,7 @@ INF_INTERCEPT (ssize_t, send, (int fd, const void *data, size_t size_bytes, int 
 
   if (socket)
     return send_sealed (socket, ONE_BUFFER (data, size_bytes), flags);
-  return inf_seal_table_refuse (fd) ? -1 : INF_NEXT (send) (fd, data, size_bytes, flags);
+  return INF_NEXT (send) (fd, data, size_bytes, flags);
 }
 
 INF_INTERCEPT (ssize_t, writev, (int fd, const struct iovec *buffers, int n_buffers))
@@ -190,7 +185,7 @@ INF_INTERCEPT (ssize_t, writev, (int fd, const struct iovec *buffers, int n_buff
 
   if (socket)
     return send_sealed (socket, buffers, n_buffers, 0);
-  return inf_seal_table_refuse (fd) ? -1 : INF_NEXT (writev) (fd, buffers, n_buffers);
+  return INF_NEXT (writev) (fd, buffers, n_buffers);
 }
 
 INF_INTERCEPT (ssize_t, sendmsg, (int fd, const struct msghdr *message, int flags))
@@ -208,7 +203,7 @@ INF_INTERCEPT (ssize_t, recv, (int fd, void *space, size_t size_bytes, int flags
 
   if (socket)
     return receive_sealed (socket, ONE_BUFFER (space, size_bytes), flags);
-  return inf_seal_table_refuse (fd) ? -1 : INF_NEXT (recv) (fd, space, size_bytes, flags);
+  return INF_NEXT (recv) (fd, space, size_bytes, flags);
 }
 
 /* What _FORTIFY_SOURCE makes of recv(). The C library's function reports an overflow. */
@@ -226,5 +221,5 @@ INF_INTERCEPT (ssize_t, readv, (int fd, const struct iovec *buffers, int n_buffe
 
   if (socket)
     return receive_sealed (socket, buffers, n_buffers, 0);
-  return inf_seal_table_refuse (fd) ? -1 : INF_NEXT (readv) (fd, buffers, n_buffers);
+  return INF_NEXT (readv) (fd, buffers, n_buffers);
 }

@@ -159,6 +159,8 @@ misuse_calls (int fd)
   MUST_FAIL (splice (pipe_fds[0], NULL, fd, NULL, MARKER_BYTES, 0));
   MUST_FAIL (syscall (SYS_write, fd, MARKER, MARKER_BYTES));
   MUST_FAIL (recvfrom (fd, &byte, 1, MSG_DONTWAIT, NULL, NULL));
+  MUST_FAIL (
+      recvmsg (fd, &(struct msghdr){ NULL, 0, &(struct iovec){ &byte, 1 }, 1 }, MSG_DONTWAIT));
   MUST_FAIL (fdopen (fd, "w") ? 0 : -1);
   MUST_FAIL (dup (fd));
   MUST_FAIL (dup2 (fd, MAX_FDS));
@@ -169,6 +171,13 @@ misuse_calls (int fd)
   MUST_FAIL (pass_descriptor (fd));
   posix_spawn_file_actions_init (&actions);
   REQUIRE (posix_spawn_file_actions_adddup2 (&actions, fd, STDOUT_FILENO) == EPERM);
+}
+
+static void
+reuse_number (int fd)
+{
+  REQUIRE (dup2 (open ("/dev/null", O_WRONLY), fd) == fd);
+  REQUIRE (writev (fd, &(struct iovec){ MARKER, MARKER_BYTES }, 1) == MARKER_BYTES);
 }
 
 static void
@@ -184,8 +193,7 @@ misuse_in_children (int fd)
       MUST_FAIL (send (fd, MARKER, MARKER_BYTES, 0));
       MUST_FAIL (writev (fd, &text, 1));
       MUST_FAIL (write (fd, MARKER, MARKER_BYTES));
-      /* The number must be usable for something else. */
-      REQUIRE (dup2 (open ("/dev/null", O_WRONLY), fd) == fd && writev (fd, &text, 1) > 0);
+      reuse_number (fd);
       fflush (stdout);
       _exit (0);
     }

@@ -16,7 +16,7 @@ from program_cases import MICROMAMBA, create_conda_environment, create_root_file
 from tap import PAYLOAD, observe
 
 ENCRYPTED = "direct sockets, encrypted"
-OTHER_TRANSPORT = "only the sockets of Open MPI and MPICH"
+OTHER_TRANSPORT = "only the sockets of Open MPI and of MPICH"
 COMPILERS = ("mpicc.openmpi", "mpicc.mpich")
 SOURCE = shlex.quote(str(HERE / "sealed-ranks.c"))
 PYTHON = f"""from mpi4py import MPI
@@ -117,6 +117,21 @@ def suspension(grid):
         assert PAYLOAD not in b"".join(packets)
 
 
+def constructor_waits_for_a_listener(grid):
+    """The library is in every program of the job, and must not need the loader's lock."""
+    grid.write("plugin.c", """#include <pthread.h>
+        #include <sys/socket.h>
+        static void *serve (void *unused) { listen (socket (AF_INET, SOCK_STREAM, 0), 1); return 0; }
+        __attribute__ ((constructor)) static void start (void) {
+          pthread_t thread;
+          pthread_create (&thread, 0, serve, 0);
+          pthread_join (thread, 0);
+        }""")
+    grid.write("load.c", '#include <dlfcn.h>\nint main (void) { return !dlopen ("./plugin.so", RTLD_NOW); }')
+    grid.type("cc -shared -fPIC -o plugin.so plugin.c; cc -o load load.c")
+    grid.type(f"infinity job wait {submit(grid, './load')}")
+
+
 def misuse(grid):
     """The rank's own socket is forwarded."""
     for compiler in COMPILERS:
@@ -185,7 +200,7 @@ def image(grid):
 
 
 GROUPS = {
-    "programs": [transports, job_script, mpi4py, fortran, suspension],
+    "programs": [transports, job_script, mpi4py, fortran, suspension, constructor_waits_for_a_listener],
     "faults": [misuse, replaced_calls, untested_setting, only_one_end_encrypts, damage_ends_the_attempt, crash_is_no_damage],
     "downloads": [conda, image],
 }

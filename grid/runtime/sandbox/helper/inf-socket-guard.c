@@ -100,6 +100,7 @@ struct _InfSocketGuard
   GArray *listeners;  /* of struct pollfd; the first is for commands_fds[0] */
   GPtrArray *waiting; /* of Call */
   guint n_source_ports;
+  gboolean has_reported_damage;
 
   GMutex lock;                      /* for the fields below */
   GHashTable *names;                /* set of Names, by cookie */
@@ -517,12 +518,18 @@ list_interfaces (InfSocketGuard *self, Call *call)
   return -EFAULT;
 }
 
+/* Only a direct socket is a TCP socket of another namespace. */
 static int
-report_damage (InfSocketGuard *self)
+report_damage (InfSocketGuard *self, int fd)
 {
   g_autoptr (InfSocketMessage) message = inf_socket_message_new (&inf_sandbox_damage_type, NULL);
 
-  return inf_socket_message_send (message, self->control_fd, NULL) ? 0 : -EIO;
+  if (get_tcp_state (fd) == 0
+      || get_cookie (fd, SO_NETNS_COOKIE) == get_cookie (self->job_socket, SO_NETNS_COOKIE))
+    return -EOPNOTSUPP;
+  if (!self->has_reported_damage)
+    self->has_reported_damage = inf_socket_message_send (message, self->control_fd, NULL);
+  return self->has_reported_damage ? 0 : -EIO;
 }
 
 /* Describes the job's own interfaces, whichever socket it names. */
@@ -565,7 +572,7 @@ handle_call (InfSocketGuard *self, Call *call)
       return handle_name (self, call, TRUE);
     case SYS_ioctl:
       if ((guint32)get_argument (call, 1) == INF_SEAL_REPORT_DAMAGE)
-        return report_damage (self);
+        return report_damage (self, call->trapped.fd);
       return handle_ioctl (self, call);
     default:
       return handle_accept (self, call);

@@ -255,6 +255,15 @@ test_changed_held_byte_is_fatal (Fixture *fixture, gconstpointer data)
 }
 
 static void
+test_send_error_is_repeated (Fixture *fixture, gconstpointer data)
+{
+  shutdown (fixture->relay_in, SHUT_RD);
+  g_assert_cmpint (send_bytes (fixture, "hello", 5, MSG_NOSIGNAL), ==, -1);
+  g_assert_cmpint (send_bytes (fixture, "bye", 3, MSG_NOSIGNAL), ==, -1);
+  g_assert_cmpint (errno, ==, EPIPE);
+}
+
+static void
 test_end_within_a_record_is_fatal (Fixture *fixture, gconstpointer data)
 {
   char byte;
@@ -349,6 +358,7 @@ main (int argc, char **argv)
   ADD_STREAM ("edge-triggered", WAIT_EDGE);
   ADD ("readable-exactly-while-data-waits", test_readable_exactly_while_data_waits);
   ADD ("changed-held-byte-is-fatal", test_changed_held_byte_is_fatal);
+  ADD ("send-error-is-repeated", test_send_error_is_repeated);
   ADD ("end-within-a-record-is-fatal", test_end_within_a_record_is_fatal);
   ADD ("damage-is-fatal", test_damage_is_fatal);
   ADD ("unknown-flags-fail", test_unknown_flags_fail);
