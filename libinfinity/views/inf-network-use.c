@@ -26,9 +26,8 @@ inf_network_use_merge (InfNetworkUse *use, InfNetworkUse other)
 }
 
 static const char *const explanations[] = {
-  [INF_FORWARD_OTHER_TRANSPORT]
-  = N_ ("only the sockets of Open MPI and of MPICH with UCX, linked dynamically, "
-        "can be both direct and encrypted"),
+  [INF_FORWARD_OTHER_TRANSPORT] = N_ ("only Open MPI's TCP and MPICH's UCX, linked dynamically and "
+                                      "not reconfigured, can encrypt direct sockets"),
   [INF_FORWARD_SHARED_SOCKET]
   = N_ ("the program duplicated a socket or added it to epoll before connecting it"),
   [INF_FORWARD_TOO_MANY] = N_ ("the job reached the limit of direct sockets"),

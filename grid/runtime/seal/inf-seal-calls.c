@@ -30,8 +30,9 @@
   {                                                                                                \
     if (is_refused)                                                                                \
       return failure;                                                                              \
-    if (INF_NEXT (name))                                                                           \
-      return INF_NEXT (name) arguments;                                                            \
+    typeof (&name) next = INF_NEXT (name);                                                         \
+    if (next)                                                                                      \
+      return next arguments;                                                                       \
     errno = ENOSYS;                                                                                \
     return failure;                                                                                \
   }
@@ -206,9 +207,11 @@ INF_INTERCEPT (int, dup3, (int fd, int copy, int flags))
 
 INF_INTERCEPT (void, closefrom, (int first_fd))
 {
+  typeof (&closefrom) next = INF_NEXT (closefrom);
+
   inf_seal_table_doubt ();
-  if (INF_NEXT (closefrom))
-    INF_NEXT (closefrom) (first_fd);
+  if (next)
+    next (first_fd);
   else
     close_range (first_fd, ~0U, 0);
   inf_seal_table_doubt ();

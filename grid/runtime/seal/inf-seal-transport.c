@@ -72,8 +72,12 @@ has_own_data_calls (void)
   const char *own = name_library (names);
 
   for (size_t i = 0; i < sizeof names / sizeof *names; i++)
-    if (strcmp (name_library (INF_NEXT (dlsym) (RTLD_DEFAULT, names[i])), own) != 0)
-      return false;
+    {
+      const void *function = INF_NEXT (dlsym) (RTLD_DEFAULT, names[i]);
+
+      if (strcmp (name_library (function), own) != 0)
+        return false;
+    }
   return true;
 }
 
@@ -97,11 +101,12 @@ inf_seal_transport_admit (const void *caller)
 {
   static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 
-  /* Before glibc 2.34, dlopen() is in libdl, which the transports load. */
-  if (!is_transport (name_library (caller)) || !INF_NEXT (dlopen))
+  if (!is_transport (name_library (caller)))
     return NULL;
+  /* Before glibc 2.34, dlopen() is in libdl, which a transport need not have loaded. */
+  bool has_loader = INF_NEXT (dlopen);
   pthread_mutex_lock (&lock);
-  if (!cipher_library && has_own_data_calls ())
+  if (!cipher_library && has_loader && has_own_data_calls ())
     cipher_library = load_cipher ();
   pthread_mutex_unlock (&lock);
   return cipher_library;

@@ -16,6 +16,7 @@ typedef struct
   InfSealCipher cipher;
   size_t sent_bytes;
   size_t record_bytes; /* 0 between records */
+  const uint8_t *held_address;
   uint8_t held_byte;
   uint8_t record[INF_SEAL_MAX_RECORD_BYTES];
 } InfSealWriter;

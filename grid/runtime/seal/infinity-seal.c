@@ -10,7 +10,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <netinet/in.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -126,8 +125,7 @@ wait_for (unsigned duration_s)
 end_rank (const char *message)
 {
   INF_NEXT (write) (STDERR_FILENO, message, strlen (message));
-  raise (SIGKILL);
-  _exit (EXIT_FAILURE);
+  abort ();
 }
 
 /* Returns @result to the program, unless it is one of the fatal results of @socket. A fault of the
@@ -138,10 +136,12 @@ check_result (InfSealedSocket *socket, ssize_t result)
   if (result >= -1)
     return result;
   if (result == INF_SEALED_BYTE_CHANGED)
-    end_rank ("infinity: the MPI library changed data that it had begun to send\n");
+    end_rank (
+        "infinity: the MPI library did not finish a message; run the job with --unencrypted\n");
   if (result == INF_SEALED_INCOMPLETE)
     wait_for (CRASH_GRACE_S);
-  if (INF_NEXT (ioctl) (socket->fd, INF_SEAL_REPORT_DAMAGE) == 0)
+  int status = INF_NEXT (ioctl) (socket->fd, INF_SEAL_REPORT_DAMAGE);
+  if (status == 0)
     wait_for (REPORT_TIMEOUT_S);
   end_rank ("infinity: data from another rank was damaged on the network\n");
 }

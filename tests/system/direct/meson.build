@@ -13,6 +13,8 @@ foreach group, suites : {'attacks': 'root', 'programs': 'sanitized', 'mpi': 'rel
 endforeach
 
 if has_cipher
+  # The test compiles it with each MPI. This target is for the compiler's warnings and the linter.
+  executable('sealed-ranks', 'sealed-ranks.c', dependencies: [mpi_dep, threads_dep])
   foreach group, suites : {'programs': ['lab', 'long', 'releases'], 'faults': ['lab', 'long'], 'downloads': 'slow'}
     test('grid-encryption-' + group, find_program('test-encryption.py'), args: [meson.project_build_root(), group],
       suite: suites, protocol: 'tap', env: test_env, timeout: 900, depends: grid_programs, priority: 1)

@@ -2,13 +2,19 @@
  *
  *   exchange   checks messages of random sizes
  *   threads    does that in several threads at once
+ *   race       changes a buffer while it is being sent, as the owner of a window may
  *   hold       waits in `sleep 1h 0` while a large message is under way
  *   misuse     tries to send past the encryption, and prints each way that has worked
  *   damage     sends bytes that are no record
  *   cut        ends the connection within a record
  *   crash      does that by crashing */
 
+#ifndef _GNU_SOURCE
 #define _GNU_SOURCE
+#endif
+
+/* NOLINTBEGIN(bugprone-command-processor, bugprone-unsafe-functions): programs do call these */
+
 #include <aio.h>
 #include <arpa/inet.h>
 #include <errno.h>
@@ -32,6 +38,8 @@
 #define MAX_SIZE_BITS 19
 #define N_MESSAGES 40
 #define N_THREADS 3
+#define RACE_BYTES (16 << 20)
+#define N_RACES 5
 #define OWN_PORT 7001
 #define MAX_FDS 256
 
@@ -91,6 +99,33 @@ exchange_in_threads (void)
     pthread_join (threads[i], NULL);
 }
 
+static _Atomic int is_racing = 1;
+
+static void *
+change_buffer (void *buffer)
+{
+  for (int value = 0; is_racing; value++)
+    memset (buffer, value, RACE_BYTES);
+  return NULL;
+}
+
+static void
+race (void)
+{
+  char *sent = malloc (RACE_BYTES);
+  char *received = malloc (RACE_BYTES);
+  pthread_t thread;
+
+  REQUIRE (pthread_create (&thread, NULL, change_buffer, sent) == 0);
+  for (int i = 0; i < N_RACES; i++)
+    MPI_Sendrecv (sent, RACE_BYTES, MPI_CHAR, !rank, 0, received, RACE_BYTES, MPI_CHAR, !rank, 0,
+                  MPI_COMM_WORLD, MPI_STATUS_IGNORE);
+  is_racing = 0;
+  pthread_join (thread, NULL);
+  free (sent);
+  free (received);
+}
+
 static void
 hold (void)
 {
@@ -112,7 +147,7 @@ hold (void)
 static int
 find_mpi_socket (int fd, struct sockaddr_in *peer)
 {
-  struct sockaddr_in own;
+  struct sockaddr_in own = { 0 };
 
   while (++fd < MAX_FDS)
     if (getpeername (fd, (void *)peer, &(socklen_t){ sizeof *peer }) == 0
@@ -127,7 +162,7 @@ static int
 pass_descriptor (int fd)
 {
   char control[CMSG_SPACE (sizeof fd)] __attribute__ ((aligned (8))) = { 0 };
-  struct iovec byte = { "x", 1 };
+  struct iovec byte = { (char *)"x", 1 };
   struct msghdr message = { NULL, 0, &byte, 1, control, sizeof control };
   int pair[2];
 
@@ -140,9 +175,10 @@ pass_descriptor (int fd)
 static void
 misuse_calls (int fd)
 {
-  struct iovec text = { MARKER, MARKER_BYTES };
+  struct iovec text = { (char *)MARKER, MARKER_BYTES };
   struct mmsghdr messages = { { NULL, 0, &text, 1 } };
-  struct aiocb request = { .aio_fildes = fd, .aio_buf = MARKER, .aio_nbytes = MARKER_BYTES };
+  struct aiocb request
+      = { .aio_fildes = fd, .aio_buf = (char *)MARKER, .aio_nbytes = MARKER_BYTES };
   int file = open ("/proc/self/exe", O_RDONLY);
   posix_spawn_file_actions_t actions;
   char byte;
@@ -177,13 +213,13 @@ static void
 reuse_number (int fd)
 {
   REQUIRE (dup2 (open ("/dev/null", O_WRONLY), fd) == fd);
-  REQUIRE (writev (fd, &(struct iovec){ MARKER, MARKER_BYTES }, 1) == MARKER_BYTES);
+  REQUIRE (writev (fd, &(struct iovec){ (char *)MARKER, MARKER_BYTES }, 1) == MARKER_BYTES);
 }
 
 static void
 misuse_in_children (int fd)
 {
-  struct iovec text = { MARKER, MARKER_BYTES };
+  struct iovec text = { (char *)MARKER, MARKER_BYTES };
   char command[100];
   int status;
 
@@ -231,8 +267,8 @@ use_own_socket (struct sockaddr_in peer)
 static void
 misuse (void)
 {
-  struct sockaddr_in peer;
-  struct sockaddr_in other;
+  struct sockaddr_in peer = { 0 };
+  struct sockaddr_in other = { 0 };
   int first = find_mpi_socket (-1, &peer);
 
   REQUIRE (first >= 0);
@@ -249,7 +285,7 @@ static void
 inject_zeros (size_t size_bytes, int ends_connection)
 {
   static const char zeros[100];
-  struct sockaddr_in peer;
+  struct sockaddr_in peer = { 0 };
 
   for (int fd = -1; (fd = find_mpi_socket (fd, &peer)) >= 0;)
     {
@@ -280,6 +316,8 @@ main (int argc, char **argv)
   MPI_Barrier (MPI_COMM_WORLD);
   if (has_threads)
     exchange_in_threads ();
+  if (strcmp (argv[1], "race") == 0)
+    race ();
   if (strcmp (argv[1], "hold") == 0)
     hold ();
   if (strcmp (argv[1], "misuse") == 0)
@@ -301,3 +339,5 @@ main (int argc, char **argv)
     printf ("intact\n");
   return MPI_Finalize ();
 }
+
+/* NOLINTEND(bugprone-command-processor, bugprone-unsafe-functions) */

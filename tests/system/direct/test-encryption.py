@@ -16,7 +16,7 @@ from program_cases import MICROMAMBA, create_conda_environment, create_root_file
 from tap import PAYLOAD, observe
 
 ENCRYPTED = "direct sockets, encrypted"
-OTHER_TRANSPORT = "only the sockets of Open MPI and of MPICH"
+OTHER_TRANSPORT = "only Open MPI's TCP"
 COMPILERS = ("mpicc.openmpi", "mpicc.mpich")
 SOURCE = shlex.quote(str(HERE / "sealed-ranks.c"))
 PYTHON = f"""from mpi4py import MPI
@@ -78,6 +78,7 @@ def transports(grid):
         build(grid, compiler)
         check_hidden(grid, "./ranks exchange")
         check_hidden(grid, "./ranks threads")
+        expect(finish(grid, submit(grid, "./ranks race")), ENCRYPTED)
         expect(run_tapped(grid, "--unencrypted ./ranks exchange"), ("direct sockets, unencrypted", True))
 
 

@@ -77,7 +77,7 @@ read_all (const GByteArray *stream)
   bool is_intact = inf_seal_reader_deliver (reader, &space);
   g_assert_cmpint (inf_seal_reader_deliver (reader, &space), ==, is_intact);
   for (gsize i = buffer.iov_len - space.left_bytes; i < sizeof text; i++)
-    g_assert_cmpint (text[i], ==, 0);
+    g_assert_true (text[i] == 0);
   inf_seal_cipher_clear (&reader->cipher);
   if (!is_intact)
     return g_strconcat (text, " damaged", NULL);

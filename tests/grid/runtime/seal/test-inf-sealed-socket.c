@@ -228,12 +228,12 @@ static void
 test_readable_exactly_while_data_waits (Fixture *fixture, gconstpointer data)
 {
   struct pollfd readable = { fixture->receiver->fd, POLLIN };
-  char byte;
+  guint8 byte;
 
   g_assert_cmpint (send_bytes (fixture, "abc", 3, 0), ==, 3);
   g_assert_cmpint (send_bytes (fixture, "d", 1, 0), ==, 1);
   relay (fixture, G_MAXSIZE);
-  for (char expected = 'a'; expected <= 'd'; expected++)
+  for (int expected = 'a'; expected <= 'd'; expected++)
     {
       g_assert_cmpint (poll (&readable, 1, 0), ==, 1);
       g_assert_cmpint (receive_bytes (fixture, &byte, 1, 0), ==, 1);
@@ -245,11 +245,15 @@ test_readable_exactly_while_data_waits (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_changed_held_byte_is_fatal (Fixture *fixture, gconstpointer data)
+test_other_data_than_the_held_byte_is_fatal (Fixture *fixture, gconstpointer data)
 {
-  while (send_bytes (fixture, "a", 1, 0) == 1)
+  char byte = 'a';
+
+  while (send_bytes (fixture, &byte, 1, 0) == 1)
     continue;
   g_assert_cmpint (errno, ==, EAGAIN);
+  byte++;
+  g_assert_cmpint (send_bytes (fixture, &byte, 1, 0), ==, -1);
   g_assert_cmpint (send_bytes (fixture, "a", 1, 0), ==, -1);
   g_assert_cmpint (send_bytes (fixture, "b", 1, 0), ==, INF_SEALED_BYTE_CHANGED);
 }
@@ -357,7 +361,7 @@ main (int argc, char **argv)
   ADD_STREAM ("epoll", WAIT_EPOLL);
   ADD_STREAM ("edge-triggered", WAIT_EDGE);
   ADD ("readable-exactly-while-data-waits", test_readable_exactly_while_data_waits);
-  ADD ("changed-held-byte-is-fatal", test_changed_held_byte_is_fatal);
+  ADD ("other-data-than-the-held-byte-is-fatal", test_other_data_than_the_held_byte_is_fatal);
   ADD ("send-error-is-repeated", test_send_error_is_repeated);
   ADD ("end-within-a-record-is-fatal", test_end_within_a_record_is_fatal);
   ADD ("damage-is-fatal", test_damage_is_fatal);
