@@ -147,27 +147,15 @@ check_result (InfSealedSocket *socket, ssize_t result)
 }
 
 static ssize_t
-send_sealed (InfSealedSocket *socket, const struct iovec *buffers, size_t n_buffers, int flags)
+transfer (typeof (inf_sealed_socket_send) *function, InfSealedSocket *socket,
+          const struct iovec *buffers, size_t n_buffers, int flags)
 {
   if (n_buffers > UIO_MAXIOV)
     {
       errno = EINVAL;
       return -1;
     }
-  InfSealCursor data = inf_seal_cursor_of (buffers, n_buffers);
-  return check_result (socket, inf_sealed_socket_send (socket, data, flags));
-}
-
-static ssize_t
-receive_sealed (InfSealedSocket *socket, const struct iovec *buffers, size_t n_buffers, int flags)
-{
-  if (n_buffers > UIO_MAXIOV)
-    {
-      errno = EINVAL;
-      return -1;
-    }
-  InfSealCursor space = inf_seal_cursor_of (buffers, n_buffers);
-  return check_result (socket, inf_sealed_socket_receive (socket, space, flags));
+  return check_result (socket, function (socket, inf_seal_cursor_of (buffers, n_buffers), flags));
 }
 
 INF_INTERCEPT (ssize_t, send, (int fd, const void *data, size_t size_bytes, int flags))
@@ -175,7 +163,7 @@ INF_INTERCEPT (ssize_t, send, (int fd, const void *data, size_t size_bytes, int 
   InfSealedSocket *socket = inf_seal_table_find (fd);
 
   if (socket)
-    return send_sealed (socket, ONE_BUFFER (data, size_bytes), flags);
+    return transfer (inf_sealed_socket_send, socket, ONE_BUFFER (data, size_bytes), flags);
   return INF_NEXT (send) (fd, data, size_bytes, flags);
 }
 
@@ -184,7 +172,7 @@ INF_INTERCEPT (ssize_t, writev, (int fd, const struct iovec *buffers, int n_buff
   InfSealedSocket *socket = inf_seal_table_find (fd);
 
   if (socket)
-    return send_sealed (socket, buffers, n_buffers, 0);
+    return transfer (inf_sealed_socket_send, socket, buffers, n_buffers, 0);
   return INF_NEXT (writev) (fd, buffers, n_buffers);
 }
 
@@ -193,7 +181,7 @@ INF_INTERCEPT (ssize_t, sendmsg, (int fd, const struct msghdr *message, int flag
   InfSealedSocket *socket = inf_seal_table_find (fd);
 
   if (socket && message->msg_controllen == 0)
-    return send_sealed (socket, message->msg_iov, message->msg_iovlen, flags);
+    return transfer (inf_sealed_socket_send, socket, message->msg_iov, message->msg_iovlen, flags);
   return inf_seal_refuse_message (fd, message) ? -1 : INF_NEXT (sendmsg) (fd, message, flags);
 }
 
@@ -202,7 +190,7 @@ INF_INTERCEPT (ssize_t, recv, (int fd, void *space, size_t size_bytes, int flags
   InfSealedSocket *socket = inf_seal_table_find (fd);
 
   if (socket)
-    return receive_sealed (socket, ONE_BUFFER (space, size_bytes), flags);
+    return transfer (inf_sealed_socket_receive, socket, ONE_BUFFER (space, size_bytes), flags);
   return INF_NEXT (recv) (fd, space, size_bytes, flags);
 }
 
@@ -220,6 +208,6 @@ INF_INTERCEPT (ssize_t, readv, (int fd, const struct iovec *buffers, int n_buffe
   InfSealedSocket *socket = inf_seal_table_find (fd);
 
   if (socket)
-    return receive_sealed (socket, buffers, n_buffers, 0);
+    return transfer (inf_sealed_socket_receive, socket, buffers, n_buffers, 0);
   return INF_NEXT (readv) (fd, buffers, n_buffers);
 }
