@@ -15,7 +15,7 @@ SUBMIT = "infinity submit --parsable --no-software"
 # Makes a workflow that passes the remaining arguments to sbatch.
 SBATCH = """--workflow /bin/sh -c 'sbatch "$@"' sh"""
 # Runs until it gets SIGUSR1, and then prints its argument.
-CATCH = 'exec 2>/dev/null; trap "echo $1; exit" USR1; while :; do sleep .1; done'
+CATCH = 'exec 2>/dev/null; trap "echo $1; exit 0" USR1; while :; do sleep .1; done'
 
 
 def expect_refusal(grid, line, text, status=REFUSED):

@@ -63,6 +63,8 @@
 #define INF_STEP_LAUNCH_VARIABLE "INFINITY_RUN"
 /* ADDRESS:PORT of the srun that collects a task's output. */
 #define INF_STEP_OUTPUT_VARIABLE "INFINITY_OUTPUT"
+/* Set for the tasks of "srun --unbuffered", whose standard output is a terminal. */
+#define INF_STEP_UNBUFFERED_VARIABLE "SLURM_UNBUFFEREDIO"
 
 /* Notices on a job script's standard error, which must not be taken for the program's error. */
 #define INF_STEP_RANK_NOTICE "srun: task "

@@ -89,6 +89,7 @@ read_options (char **args, InfSlurmOptions *ret_options)
   const char *kills = getenv ("SLURM_KILL_BAD_EXIT");
 
   reader.options.kills_on_failure = kills && strcmp (kills, "0") != 0;
+  reader.options.is_unbuffered = getenv (INF_STEP_UNBUFFERED_VARIABLE) != NULL;
   if (inf_srun_rank_appends_by_default ())
     reader.options.appends = INF_SLURM_YES;
   errno = 0;
@@ -228,6 +229,8 @@ set_variables (const InfSlurmOptions *options, const InfStepLaunch *launch, cons
   inf_step_set_number ("SLURM_STEP_NUM_NODES", n_nodes);
   if (options->cpus_per_rank > 1 || getenv ("SLURM_CPUS_PER_TASK"))
     inf_step_set_number ("SLURM_CPUS_PER_TASK", options->cpus_per_rank);
+  if (options->is_unbuffered)
+    setenv (INF_STEP_UNBUFFERED_VARIABLE, "1", 1);
   setenv ("SLURM_LAUNCH_NODE_IPADDR", inf_step_hosts_get_first_address (), 1);
   setenv ("SLURM_STEP_NODELIST", inf_step_hosts_format_names (&hosts, counts), 1);
   setenv ("SLURM_STEP_TASKS_PER_NODE", inf_step_hosts_format_counts (&hosts, counts), 1);

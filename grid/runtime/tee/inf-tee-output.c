@@ -97,6 +97,14 @@ inf_tee_output_has_srun (void)
   return srun_fd >= 0;
 }
 
+/* As in Slurm, a rank of srun writes to pipes. Programs such as ls and xz behave differently on a
+ * terminal. */
+bool
+inf_tee_output_needs_pipes (void)
+{
+  return inf_tee_output_has_srun () && !getenv (INF_STEP_UNBUFFERED_VARIABLE);
+}
+
 /* srun closes the connection when it has written all of the output. */
 static bool
 await_srun (void)
@@ -300,7 +308,7 @@ make_channel (int like_fd, int *ret_reading_fd, int *ret_writing_fd)
   struct termios attributes;
   int fds[2];
 
-  if (tcgetattr (like_fd, &attributes) == 0)
+  if (!inf_tee_output_needs_pipes () && tcgetattr (like_fd, &attributes) == 0)
     {
       /* Open MPI's terminal translates nothing, but output processing still makes the kernel pass
        * on each line separately. */

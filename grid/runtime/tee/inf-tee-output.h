@@ -9,6 +9,7 @@ typedef bool (*InfTeeEndFunc) (pid_t program);
 
 bool inf_tee_output_connect_to_srun (void);
 bool inf_tee_output_has_srun (void);
+bool inf_tee_output_needs_pipes (void);
 int inf_tee_output_open_log (void);
 bool inf_tee_output_copy (int output_fd, int error_fd, int log_fd, pid_t program,
                           InfTeeEndFunc ends_with_program);
