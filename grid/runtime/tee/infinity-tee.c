@@ -296,12 +296,14 @@ start_alone (char **argv, int output_fd, int error_fd, bool is_only_process)
   return pid;
 }
 
+static void print_failure (int wait_status, int status);
+
 /* Runs `infinity-tee --alone` and `--script`. */
 static int
 run_alone (char **argv)
 {
   /* By default, standard output is a terminal, as under Open MPI, so that it is line-buffered. */
-  unsigned short output_columns = TERMINAL_COLUMNS;
+  unsigned short output_columns = inf_tee_output_needs_pipes () ? 0 : TERMINAL_COLUMNS;
   unsigned short error_columns = 0;
   bool is_only_process = take_columns (&output_columns, &error_columns);
   int log_fd = inf_tee_output_open_log ();
@@ -334,6 +336,8 @@ run_alone (char **argv)
   stay_during_grace ();
   if (is_only_process && wait_status != 0)
     inf_last_file_report ();
+  if (inf_tee_output_has_srun () && wait_status != 0)
+    print_failure (wait_status, inf_step_exit_status (wait_status));
   return judge_exit (wait_status);
 }
 
