@@ -116,6 +116,12 @@ def signal_after_extension(grid):
     grid.type("infinity job extend long-1 15s; infinity job wait long-1")
 
 
+def srun_hides_launcher_warning(grid):
+    grid.script("launcher", "echo '[elm:7] plm:rsh: Warning: setpgid(8,8) failed' >&2; echo other >&2; exit 1")
+    grid.script("job.sh", "#SBATCH -n 2\nINFINITY_LAUNCHER=./launcher srun true >out 2>&1; cat out")
+    expect(grid.type(f"{RUN} job.sh"), "other\n")
+
+
 def gpus(grid):
     grid.script("job.sh", "#SBATCH --gres=gpu:1 -o log\nsrun --gpus=1 echo ran")
     before = grid.type("infinity jobs --all -q")
@@ -138,4 +144,5 @@ def long_steps(grid):
 
 if __name__ == "__main__":
     run_cases({"all": [same_directives, logs, chdir, chdir_sends_nothing, signals, srun_forwards_signals,
-                       signal_before_workflow_limit, signal_after_extension, gpus, long_steps]}, n_hosts=3)
+                       srun_hides_launcher_warning, signal_before_workflow_limit, signal_after_extension, gpus,
+                       long_steps]}, n_hosts=3)

@@ -1,6 +1,7 @@
 #include "grid/runtime/slurm/inf-srun.h"
 
 #include "grid/runtime/slurm/inf-rank-placement.h"
+#include "grid/runtime/slurm/inf-script-runner.h"
 #include "grid/runtime/slurm/inf-srun-output.h"
 #include "grid/runtime/slurm/inf-srun-rank.h"
 #include "grid/runtime/slurm/inf-step-gpus.h"
@@ -299,6 +300,29 @@ run_one_rank (char **words, const unsigned *counts)
   return status;
 }
 
+/* Runs the launcher, and then prints its messages without Open MPI's harmless warning. The script
+ * may have sent them to the file that has the ranks' output. */
+static int
+run_launcher (const InfStepLaunch *launch, const char *launcher, char **words)
+{
+  int error_fd = fcntl (STDERR_FILENO, F_DUPFD_CLOEXEC, 0);
+  int messages_fd = open (INF_STEP_DIR, O_TMPFILE | O_RDWR | O_APPEND | O_CLOEXEC, 0600);
+
+  if (messages_fd < 0)
+    return inf_step_fail ("cannot prepare the launch");
+  dup2 (messages_fd, STDERR_FILENO);
+  int status = inf_step_mpirun_launch (launch, launcher, words);
+  dup2 (error_fd, STDERR_FILENO);
+
+  /* The submitter recognizes a message of several lines only if it arrives in one piece. */
+  size_t size_bytes = (size_t)MAX (lseek (messages_fd, 0, SEEK_END), 0);
+  char *messages = inf_step_need (malloc (size_bytes + 1));
+  if (pread (messages_fd, messages, size_bytes, 0) == (ssize_t)size_bytes)
+    inf_step_write_all (STDERR_FILENO, messages, inf_step_remove_warnings (messages, size_bytes));
+  free (messages);
+  return status;
+}
+
 static int
 run_ranks (const InfSlurmOptions *options, const InfStepLaunch *launch, char **words,
            const unsigned *counts)
@@ -318,7 +342,7 @@ run_ranks (const InfSlurmOptions *options, const InfStepLaunch *launch, char **w
   snprintf (n_ranks, sizeof n_ranks, "%u", options->n_ranks);
   words[STARTER_WORD] = (char *)"-n";
   words[SECOND_STARTER_WORD] = n_ranks;
-  return inf_step_mpirun_launch (launch, launcher, words);
+  return run_launcher (launch, launcher, words);
 }
 
 /* @name: the value of --input. "all" and "0" only say which ranks get srun's own input */
