@@ -625,6 +625,12 @@ list_spellings (InfSlurmContext context, const InfSlurmSpelling *known[N_ROWS])
   *known = NULL;
 }
 
+static bool
+is_unknown_yet (const InfSlurmReader *reader, const char *word)
+{
+  return reader->skips_expansions && word && strpbrk (word, "$`");
+}
+
 /* Applies the option that @words has just read with this @result. */
 static bool
 apply_option (InfSlurmReader *reader, const InfSlurmWords *words, InfSlurmWordResult result)
@@ -650,6 +656,8 @@ apply_option (InfSlurmReader *reader, const InfSlurmWords *words, InfSlurmWordRe
       ignore (reader, name);
       return true;
     }
+  if (is_unknown_yet (reader, words->value))
+    return true;
   assert (option->parse);
   reader->option = option;
   return option->parse (reader, words->value);
@@ -669,6 +677,8 @@ read_options (InfSlurmReader *reader, char **argv)
 
       if (result == INF_SLURM_WORD_END)
         return words.next;
+      if (result == INF_SLURM_WORD_UNKNOWN && is_unknown_yet (reader, words.word))
+        return words.next;
       if (!apply_option (reader, &words, result))
         return NULL;
     }
@@ -686,6 +696,10 @@ inf_slurm_read_arguments (InfSlurmReader *reader, char **words)
   if (*rest && strcmp (*rest, "--") == 0)
     rest++;
   reader->options.command = rest;
+  /* Slurm's srun splits its arguments at each ":", even among those of the program. */
+  for (; reader->context == INF_SLURM_IN_SRUN && *rest; rest++)
+    if (strcmp (*rest, ":") == 0)
+      return fail (reader, "several programs with ':' are not supported: start them with mpirun");
   return true;
 }
 

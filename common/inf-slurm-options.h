@@ -88,10 +88,11 @@ typedef struct
 
 typedef struct _InfSlurmOption InfSlurmOption;
 
-/* The caller sets @context, and may set defaults in @options. */
+/* The caller sets @context, and may set @skips_expansions and defaults in @options. */
 typedef struct
 {
   InfSlurmContext context;
+  bool skips_expansions; /* the words are a script's, so those with "$" are not known yet */
   InfSlurmOptions options;
   const char *ignored[INF_SLURM_MAX_IGNORED]; /* the names of the first ignored options */
   unsigned n_ignored;

@@ -78,7 +78,8 @@ typedef struct
   Use launcher;
   Use foreign_launcher;
   Use sbatch;
-  Use gpu_option; /* of an srun that requests GPUs */
+  Use gpu_option;   /* of an srun that requests GPUs */
+  Use srun_problem; /* the message with which an srun would fail */
 
   guint cpus_per_rank;     /* of a launcher call that names none */
   guint64 step_slots;      /* that the largest call needs */
@@ -94,8 +95,8 @@ static void
 scan_clear (Scan *scan)
 {
   Use *uses[]
-      = { &scan->directive, &scan->foreign_directive, &scan->launcher, &scan->foreign_launcher,
-          &scan->sbatch,    &scan->gpu_option };
+      = { &scan->directive, &scan->foreign_directive, &scan->launcher,    &scan->foreign_launcher,
+          &scan->sbatch,    &scan->gpu_option,        &scan->srun_problem };
 
   for (guint i = 0; i < G_N_ELEMENTS (uses); i++)
     {
@@ -241,11 +242,27 @@ scan_gpu_request (Scan *scan, const InfShellWord *words, guint n_words)
     return;
   for (guint i = 1; i < n_words && !strpbrk (words[i].text, "$`"); i++)
     args[i - 1] = words[i].text;
-  /* srun reports other problems itself. */
   inf_slurm_read_arguments (&reader, args);
   const char *option = reader.options.gpus.option;
   if (inf_slurm_gpus_are_requested (&reader.options.gpus))
     note_use (scan, &scan->gpu_option, option, strlen (option));
+}
+
+/* Records why srun would refuse these words. Most scripts would go on without that call. */
+static void
+scan_srun_problem (Scan *scan, const InfShellWord *words, guint n_words)
+{
+  g_autofree char **args = g_new0 (char *, n_words);
+  InfSlurmReader reader = { .context = INF_SLURM_IN_SRUN, .skips_expansions = true };
+
+  if (words[0].is_conditional)
+    return;
+  for (guint i = 1; i < n_words; i++)
+    args[i - 1] = words[i].text;
+  if (inf_slurm_read_arguments (&reader, args))
+    return;
+  g_autofree char *problem = g_utf8_make_valid (reader.problem, -1);
+  note_use (scan, &scan->srun_problem, problem, strlen (problem));
 }
 
 /* Records a call of a launcher or of sbatch in @use. */
@@ -262,7 +279,10 @@ scan_launch (Scan *scan, Use *use, const InfShellWord *words, guint n_words)
     return;
   note_use (scan, use, name, strlen (name));
   if (g_str_equal (name, "srun"))
-    scan_gpu_request (scan, words, n_words);
+    {
+      scan_gpu_request (scan, words, n_words);
+      scan_srun_problem (scan, words, n_words);
+    }
   guint64 n_slots = count_step_slots (scan, words, n_words);
   scan->step_slots = MAX (scan->step_slots, n_slots);
 }
@@ -546,8 +566,8 @@ apply_container (InfJobSpec *spec, GError **error)
   return TRUE;
 }
 
-/* Refuses launcher calls that request GPUs in a job without any, and sets the slots that the
- * largest call needs, or 0 if that is unknown. Blocks. */
+/* Refuses calls of srun that would fail, or that request GPUs in a job without any. Sets the slots
+ * that the largest call needs, or 0 if that is unknown. Blocks. */
 gboolean
 inf_job_script_apply_launches (InfJobSpec *spec, const char *path, GError **error)
 {
@@ -560,6 +580,9 @@ inf_job_script_apply_launches (InfJobSpec *spec, const char *path, GError **erro
   for (char **entry = spec->env; *entry; entry++)
     scan_variable (&scan, *entry);
   scan_file (&scan, path);
+  if (scan.srun_problem.name)
+    return inf_error_set (error, INF_ERROR_INVALID, "'%s' calls srun, which would fail: %s",
+                          scan.srun_problem.file, scan.srun_problem.name);
   if (scan.gpu_option.name && spec->gpus == 0 && !spec->ignores_gpus)
     return inf_error_set (error, INF_ERROR_INVALID,
                           "'%s' calls srun with --%s, but the job requests no GPU" INF_HINT
