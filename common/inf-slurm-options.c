@@ -109,6 +109,7 @@ parse_nodes (InfSlurmReader *reader, const char *value)
 static bool
 parse_ranks (InfSlurmReader *reader, const char *value)
 {
+  reader->options.has_ranks = true;
   return store_count (reader, value, &reader->options.n_ranks);
 }
 
@@ -121,6 +122,7 @@ parse_ranks_per_node (InfSlurmReader *reader, const char *value)
 static bool
 parse_cpus (InfSlurmReader *reader, const char *value)
 {
+  reader->options.has_cpus = true;
   return store_count (reader, value, &reader->options.cpus_per_rank);
 }
 

@@ -41,6 +41,8 @@ typedef enum
  * point into the words that were read. */
 typedef struct
 {
+  bool has_ranks; /* these two stay false if a caller fills in a default */
+  bool has_cpus;
   unsigned n_ranks;
   unsigned min_nodes;
   unsigned max_nodes;

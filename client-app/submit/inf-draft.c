@@ -36,8 +36,8 @@ static const char *const kept_settings[]
         "own-paths",        "cluster-nodes",  NULL };
 /* The settings that are not advanced. */
 static const char *const basic_settings[]
-    = { "args", "nodes",         "batch",       "step-slots", "image-from-script",
-        "gpus", "gpus-per-rank", "ignore-gpus", NULL };
+    = { "args", "nodes",         "batch",       "step-slots",     "image-from-script",
+        "gpus", "gpus-per-rank", "ignore-gpus", "ranks-per-node", NULL };
 /* The fields that name a path, besides the inputs and a task's parameters. */
 static const char *const path_fields[] = { "program", "activate", "to", "each", "each-line", NULL };
 /* The choices of "run" that make an array. See uses_array_field(). */

@@ -339,6 +339,8 @@ merge (InfScriptRequest *request, InfJobSpec *spec, GError **error)
       = spec->has_slots || spec->all_slots || inf_job_spec_fit_listed_ranks (spec) > 0;
   if (!choose_slots (request, spec, has_script_nodes, error) || !choose_gpus (request, spec, error))
     return FALSE;
+  if (!had_slots)
+    spec->ranks_per_node = request->ranks_per_node;
   apply_cpus_per_gpu (request, spec, had_slots);
   apply_memory_per_gpu (request, spec);
   inf_project_folder_apply (spec, TRUE);

@@ -303,6 +303,9 @@ static const InfField fields[] = {
     .flags = INF_FIELD_OPTIONAL },
   { "search-paths", INF_STRV (InfJobSpec, search_paths), .max = G_MAXINT32,
     .flags = INF_FIELD_OPTIONAL },
+  { "ranks-per-node", INF_UINT32 (InfJobSpec, ranks_per_node), .max = INF_JOB_SPEC_MAX_SLOTS,
+    .flags = INF_FIELD_OPTIONAL, .key = "RanksPerNode",
+    .help = "A job script's `SLURM_NTASKS_PER_NODE`" },
 };
 
 const InfRecordType inf_job_spec_stored_type

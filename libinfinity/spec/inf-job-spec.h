@@ -127,6 +127,7 @@ typedef struct
   char *output_file;     /* of a job script, with Slurm's %j and so on; NULL for slurm-%j.out */
   char *error_file;      /* likewise; NULL for the output file */
   gboolean is_exclusive; /* leases whole hosts; the counts above only place the script's tasks */
+  guint ranks_per_node;  /* the script's --ntasks-per-node, which has chosen @slots; or 0 */
   guint step_slots;      /* that the script's largest call of a launcher needs; 0 if unknown */
   char *script_dir;      /* where it starts, relative to @working_dir; NULL for that directory */
   char *signal;          /* as for sbatch --signal */

@@ -277,7 +277,7 @@ def unused_card_is_preempted(grid):
 def cores_and_memory_per_card(grid):
     def run(directives, options=""):
         grid.script("job.sh", f"#SBATCH -o /dev/null --mem-per-gpu=200M {directives}\n"
-                              "echo $SLURM_NTASKS $SLURM_CPUS_ON_NODE ${SLURM_MEM_PER_NODE:-any} >shape")
+                              "echo $SLURM_TASKS_PER_NODE $SLURM_CPUS_ON_NODE ${SLURM_MEM_PER_NODE:-any} >shape")
         printed = grid.type(f"infinity run {options} job.sh 2>&1")
         return grid.read("shape").strip(), "-per-gpu" in printed
 

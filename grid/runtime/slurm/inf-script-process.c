@@ -36,28 +36,23 @@ set_slurm_variables (void)
 {
   unsigned ranks[INF_STEP_MAX_HOSTS] = { 0 };
   unsigned cpus[INF_STEP_MAX_HOSTS] = { 0 };
-  unsigned n_ranks = 0;
 
   for (unsigned i = 0; i < hosts.n; i++)
     {
-      ranks[i] = hosts.items[i].n_ranks;
+      ranks[i] = inf_step_hosts_count_slots (&hosts.items[i], false);
       cpus[i] = hosts.items[i].n_cpus;
-      n_ranks += ranks[i];
     }
-  inf_step_set_number ("SLURM_NTASKS", n_ranks);
-  inf_step_set_number ("SLURM_NPROCS", n_ranks);
   inf_step_set_number ("SLURM_NNODES", hosts.n);
   inf_step_set_number ("SLURM_JOB_NUM_NODES", hosts.n);
   inf_step_set_number ("SLURM_CPUS_ON_NODE", cpus[0]);
   inf_step_set_cpu_count (getenv ("SLURM_CPUS_ON_NODE"));
-  if (ranks[0] * hosts.n == n_ranks)
-    inf_step_set_number ("SLURM_NTASKS_PER_NODE", ranks[0]);
   setenv ("SLURM_JOB_NODELIST", inf_step_hosts_format_names (&hosts, cpus), 1);
   setenv ("SLURM_NODELIST", inf_step_hosts_format_names (&hosts, cpus), 1);
   setenv ("SLURM_TASKS_PER_NODE", inf_step_hosts_format_counts (&hosts, ranks), 1);
   setenv ("SLURM_JOB_CPUS_PER_NODE", inf_step_hosts_format_counts (&hosts, cpus), 1);
   inf_step_set_number ("SLURM_JOB_UID", getuid ());
   inf_step_set_number ("SLURM_JOB_GID", getgid ());
+  setenv ("SLURM_GTIDS", "0", 1);
   inf_srun_rank_set_place (0, 0, 0, hosts.items[0].name);
 }
 

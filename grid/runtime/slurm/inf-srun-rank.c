@@ -179,6 +179,19 @@ get_own_rank (void)
   return text ? (unsigned)atoi (text) : 0;
 }
 
+/* Lists the ranks of this host. */
+static void
+set_neighbors (unsigned first_rank, unsigned n_ranks)
+{
+  char *list = inf_step_need (calloc (n_ranks + 1, sizeof "4294967295,"));
+  char *end = list;
+
+  for (unsigned i = 0; i < n_ranks; i++)
+    end += sprintf (end, "%s%u", i > 0 ? "," : "", first_rank + i);
+  setenv ("SLURM_GTIDS", list, 1);
+  free (list);
+}
+
 /* Ranks fill the step's hosts in order. @counts: see %INF_SRUN_RANK_COUNTS */
 static void
 set_own_place (char *counts, const char *host)
@@ -192,7 +205,10 @@ set_own_place (char *counts, const char *host)
       unsigned n_ranks = (unsigned)atoi (count);
 
       if (local_rank < n_ranks)
-        break;
+        {
+          set_neighbors (rank - local_rank, n_ranks);
+          break;
+        }
       local_rank -= n_ranks;
       node++;
     }

@@ -119,6 +119,17 @@ get_number (const char *variable, unsigned fallback)
   return number > 0 ? (unsigned)number : fallback;
 }
 
+/* If neither the job nor srun has a number of tasks, srun's own --cpus-per-task fills the host. */
+static unsigned
+count_default_ranks (const InfSlurmOptions *options, const InfStepHost *host)
+{
+  if (options->ranks_per_node > 0)
+    return options->ranks_per_node;
+  if (options->has_cpus && !getenv ("SLURM_NTASKS"))
+    return MAX (host->n_cpus / options->cpus_per_rank, 1);
+  return host->n_ranks;
+}
+
 /* By default, srun uses all the hosts that its options allow, with the ranks that the job has
  * there. */
 static void
@@ -142,7 +153,7 @@ apply_defaults (InfSlurmOptions *options)
       if (!inf_rank_placement_allows (options, &hosts.items[i]))
         continue;
       n_nodes++;
-      n_ranks += options->ranks_per_node > 0 ? options->ranks_per_node : hosts.items[i].n_ranks;
+      n_ranks += count_default_ranks (options, &hosts.items[i]);
     }
 
   bool uses_whole_job = options->ranks_per_node == 0 && n_nodes == hosts.n;
@@ -228,7 +239,7 @@ set_variables (const InfSlurmOptions *options, const InfStepLaunch *launch, cons
   inf_step_set_number ("SLURM_STEP_NUM_TASKS", options->n_ranks);
   inf_step_set_number ("SLURM_NNODES", n_nodes);
   inf_step_set_number ("SLURM_STEP_NUM_NODES", n_nodes);
-  if (options->cpus_per_rank > 1 || getenv ("SLURM_CPUS_PER_TASK"))
+  if (options->has_cpus || options->cpus_per_rank > 1 || getenv ("SLURM_CPUS_PER_TASK"))
     inf_step_set_number ("SLURM_CPUS_PER_TASK", options->cpus_per_rank);
   if (options->is_unbuffered)
     setenv (INF_STEP_UNBUFFERED_VARIABLE, "1", 1);

@@ -104,6 +104,23 @@ set_array_variables (const InfStepStart *start)
   inf_step_set_number ("SLURM_ARRAY_TASK_STEP", MAX (start->second_index - start->first_index, 1));
 }
 
+/* As in Slurm, only the counts that the step has requested get variables. */
+static void
+set_count_variables (void)
+{
+  if (options.has_ranks || options.ranks_per_node > 0)
+    {
+      inf_step_set_number ("SLURM_NTASKS", options.n_ranks);
+      inf_step_set_number ("SLURM_NPROCS", options.n_ranks);
+    }
+  else if (options.is_exclusive == INF_SLURM_YES)
+    setenv (INF_STEP_ALL_SLOTS_VARIABLE, "1", 1);
+  if (options.ranks_per_node > 0)
+    inf_step_set_number ("SLURM_NTASKS_PER_NODE", options.ranks_per_node);
+  if (options.has_cpus)
+    inf_step_set_number ("SLURM_CPUS_PER_TASK", options.cpus_per_rank);
+}
+
 static void
 set_variables (const InfStepStart *start, const char *submit_dir)
 {
@@ -111,7 +128,7 @@ set_variables (const InfStepStart *start, const char *submit_dir)
 
   /* These describe the job or the step that has called sbatch. */
   inf_step_unset_variables (
-      "SLURM_ARRAY_ SLURM_STEP SLURM_MEM_PER_ SLURM_CPUS_PER_TASK= SLURM_NTASKS_PER_NODE= "
+      "SLURM_ARRAY_ SLURM_STEP SLURM_MEM_PER_ SLURM_CPUS_PER_TASK= SLURM_NTASKS SLURM_NPROCS= "
       "SLURM_OPEN_MODE= INFINITY_STDIN " INF_STEP_ALL_SLOTS_VARIABLE);
   set_host_variables (start);
   inf_step_gpus_set_for_script (start->cards);
@@ -121,7 +138,7 @@ set_variables (const InfStepStart *start, const char *submit_dir)
   setenv ("SLURM_JOB_NAME", options.name, 1);
   inf_step_set_number ("SLURM_JOB_ID", start->id);
   inf_step_set_number ("SLURM_JOBID", start->id);
-  inf_step_set_number ("SLURM_CPUS_PER_TASK", options.cpus_per_rank);
+  set_count_variables ();
   if (memory_mib > 0)
     inf_step_set_number (options.is_memory_per_cpu ? "SLURM_MEM_PER_CPU" : "SLURM_MEM_PER_NODE",
                          memory_mib);

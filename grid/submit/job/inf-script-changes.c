@@ -13,7 +13,7 @@
  * applied to a blank spec. Where the two results differ, the job gets the new value if it still has
  * the old one. Any other value was the user's own choice, and then the retry is refused. */
 
-#define MAX_FIELDS 6
+#define MAX_FIELDS 7
 
 /* Fields that depend on each other, and change together. */
 typedef struct
@@ -27,7 +27,8 @@ typedef struct
 static const Setting settings[] = {
   { "time limit", { "time-limit-us" }, "--time-limit" },
   { "memory", { "memory-bytes", "memory-per-slot-bytes" }, "--memory" },
-  { "size", { "ranks", "nodes", "slots", "all-slots", "cpus-per-rank", "exclusive" } },
+  { "size",
+    { "ranks", "nodes", "slots", "all-slots", "cpus-per-rank", "exclusive", "ranks-per-node" } },
   { "GPUs", { "gpus", "gpus-per-rank", "gpu-memory-bytes", "gpu-type" } },
   { "retries", { "retries", "requeue" } },
   { "output file", { "output-file" } },

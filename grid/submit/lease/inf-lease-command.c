@@ -46,6 +46,15 @@ has_uncounted_ranks (const InfJobSpec *spec)
   return spec->is_exclusive && spec->all_slots;
 }
 
+/* Returns whether the user has chosen the number of tasks. Slurm sets SLURM_NTASKS only then. */
+static gboolean
+has_chosen_ranks (const InfJobSpec *spec)
+{
+  if (spec->all_slots)
+    return !spec->is_exclusive;
+  return spec->ranks > 0 || spec->ranks_per_node > 0 || spec->slots > MAX (spec->cpus_per_rank, 1);
+}
+
 /* Adds the variables of Slurm that do not depend on the hosts; see inf-script-process.c. */
 static char **
 add_slurm_env (char **env, InfRun *run)
@@ -60,6 +69,8 @@ add_slurm_env (char **env, InfRun *run)
     env = set_number (env, "SLURM_RESTART_COUNT", run->attempt - run->n_software_retries - 1);
   if (spec->cpus_per_rank > 0)
     env = set_number (env, "SLURM_CPUS_PER_TASK", spec->cpus_per_rank);
+  if (spec->ranks_per_node > 0)
+    env = set_number (env, "SLURM_NTASKS_PER_NODE", spec->ranks_per_node);
   if (has_uncounted_ranks (spec))
     env = g_environ_setenv (env, INF_STEP_ALL_SLOTS_VARIABLE, "1", TRUE);
   if (spec->memory_bytes > 0)
@@ -327,6 +338,11 @@ inf_lease_command_open_setups (InfRun *run, const InfLeaseCommandOptions *option
       capacity += hosts[i].n_ranks;
     }
   const InfJobCommand first = { spec->ranks ? spec->ranks : capacity, spec->program, spec->args };
+  if (spec->is_script && has_chosen_ranks (spec))
+    {
+      rank_env = set_number (rank_env, "SLURM_NTASKS", first.ranks);
+      rank_env = set_number (rank_env, "SLURM_NPROCS", first.ranks);
+    }
   for (guint i = 0; i <= spec->commands->len; i++)
     {
       const InfJobCommand *command = i == 0 ? &first : spec->commands->pdata[i - 1];
