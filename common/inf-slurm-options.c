@@ -495,7 +495,7 @@ const InfSlurmOption inf_slurm_options[] = {
   { { "mem", 0, VALUE },                 { YES,     YES,     IGNORED }, parse_memory,
     .note = "megabytes, or a size such as `1.5G`; 0 is ignored" },
   { { "mem-per-cpu", 0, VALUE },         { YES,     YES,     IGNORED }, parse_memory_per_cpu },
-  { { "job-name", 'J', VALUE },          { YES,     YES,     IGNORED }, parse_name,
+  { { "job-name", 'J', VALUE },          { YES,     YES,     YES },     parse_name,
     .note = "a job's name cannot contain `/`" },
   { { "chdir", 'D', VALUE, "workdir" },  { YES,     YES,     YES },     parse_dir,
     .note = "a folder that the job gets; relative output files start there" },

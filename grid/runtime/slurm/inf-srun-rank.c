@@ -95,6 +95,21 @@ expand_symbol (const char *text, FILE *path)
   return n_digits + strlen ("%j");
 }
 
+/* Returns whether @pattern names a file for each rank or host. */
+bool
+inf_srun_rank_has_own_file (const char *pattern)
+{
+  for (const char *at = strchr (pattern, '%'); at; at = strchr (at + 1, '%'))
+    {
+      at += 1 + strspn (at + 1, "0123456789");
+      if (*at == '\0')
+        break;
+      if (strchr ("tnN", *at))
+        return true;
+    }
+  return false;
+}
+
 /* Returns: (transfer full) (nullable): the path that @pattern names */
 static char *
 expand_pattern (const char *pattern)

@@ -12,5 +12,6 @@ typedef enum
 
 int inf_srun_rank_run (char **args);
 bool inf_srun_rank_appends_by_default (void);
+bool inf_srun_rank_has_own_file (const char *pattern);
 int inf_srun_rank_open_output (const char *pattern, int flags);
 void inf_srun_rank_set_place (unsigned rank, unsigned node, unsigned local_rank, const char *host);

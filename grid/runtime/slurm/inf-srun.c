@@ -91,6 +91,8 @@ read_options (char **args, InfSlurmOptions *ret_options)
 
   reader.options.kills_on_failure = kills && strcmp (kills, "0") != 0;
   reader.options.is_unbuffered = getenv (INF_STEP_UNBUFFERED_VARIABLE) != NULL;
+  reader.options.has_labels = getenv ("SLURM_LABELIO") != NULL;
+  reader.options.exported = getenv ("SLURM_EXPORT_ENV");
   if (inf_srun_rank_appends_by_default ())
     reader.options.appends = INF_SLURM_YES;
   errno = 0;
@@ -367,6 +369,39 @@ open_input (const char *name)
   return freopen (name, "r", stdin) != NULL;
 }
 
+/* With --chdir, Slurm creates a file for each task or node in the new folder, but a common file in
+ * the current one. Returns a pattern that names the same files from the new folder. */
+static const char *
+anchor_pattern (const char *pattern)
+{
+  char *anchored;
+  size_t size_bytes;
+
+  if (!pattern || *pattern == '/' || strcmp (pattern, "none") == 0
+      || inf_srun_rank_has_own_file (pattern))
+    return pattern;
+  char *dir = inf_step_need (get_current_dir_name ());
+  FILE *stream = inf_step_need (open_memstream (&anchored, &size_bytes));
+  for (const char *at = dir; *at; at++)
+    {
+      if (*at == '%')
+        fputc ('%', stream);
+      fputc (*at, stream);
+    }
+  fprintf (stream, "/%s", pattern);
+  fclose (stream);
+  free (dir);
+  return anchored;
+}
+
+static bool
+enter_dir (InfSlurmOptions *options)
+{
+  options->output = anchor_pattern (options->output);
+  options->error = anchor_pattern (options->error);
+  return chdir (options->dir) == 0;
+}
+
 /* Returns the ranks' highest exit status, without those of ranks that the launcher has stopped. */
 int
 inf_srun_main (int argc, char **argv)
@@ -383,7 +418,7 @@ inf_srun_main (int argc, char **argv)
     return inf_step_fail ("cannot prepare the launch");
   if (!open_input (options.input))
     return inf_step_fail ("cannot read '%s'", options.input);
-  if (options.dir && chdir (options.dir) != 0)
+  if (options.dir && !enter_dir (&options))
     return inf_step_fail ("cannot change to '%s'", options.dir);
   char *dir = get_current_dir_name ();
   if (!dir)
@@ -399,6 +434,9 @@ inf_srun_main (int argc, char **argv)
   inf_step_gpus_set_for_srun (&options, cards);
   if (!inf_srun_output_collect (&options, &hosts, counts))
     return EXIT_FAILURE;
+  /* In the names of output files, "%x" is still the job's name. */
+  if (options.name)
+    setenv ("SLURM_JOB_NAME", options.name, 1);
 
   char **words = build_command (&options, dir, counts);
   if (options.n_ranks == 1)
