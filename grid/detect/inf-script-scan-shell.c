@@ -48,7 +48,8 @@ static const char *const declarations[] = { "export", "local", "readonly", "decl
   "^(alias|bg|break|builtin|caller|cd|compgen|complete|continue|coproc|deactivate|dirs|disown|"    \
   "done|enable|esac|exit|fg|fi|getopts|hash|history|jobs|let|logout|mapfile|popd|print|pushd|"     \
   "read|readarray|return|set|setopt|shift|shopt|times|trap|type|typeset|ulimit|umask|unalias|"     \
-  "unset|wait|conda|mamba|micromamba|module|ml|scontrol|sacct|sstat|seff|squeue|sinfo)$"
+  "unset|wait|conda|mamba|micromamba|module|ml|scontrol|sacct|sstat|seff|squeue|sinfo|"            \
+  "sacctmgr|sshare)$"
 #define LAUNCHERS "^(srun|mpirun|mpiexec|time|timeout|env|nice|nohup)\\b(?!-)"
 
 static void scan_file (Shell *shell, const char *path);

@@ -68,7 +68,8 @@ static const char *const script_launchers[] = {
   "mpiexec.mpich", "mpiexec.hydra", NULL,
 };
 static const char *const script_commands[]
-    = { "module", "ml", "scontrol", "sacct", "sstat", "seff", "squeue", "sinfo", NULL };
+    = { "module", "ml",    "scontrol", "sacct",  "sstat", "seff",
+        "squeue", "sinfo", "sacctmgr", "sshare", NULL };
 
 /* Job scripts often copy their programs to a scratch directory, and run them from there. */
 static char *

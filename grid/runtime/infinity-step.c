@@ -56,11 +56,27 @@
 static const char *const launchers[]
     = { "mpirun", "mpiexec", "srun", "salloc", "ibrun", "aprun", NULL };
 /* This program acts as these commands for a job script. A workflow also has scancel. */
-static const char *const commands[]
-    = { "mpirun",        "mpirun.openmpi", "mpirun.mpich", "mpiexec", "mpiexec.openmpi",
-        "mpiexec.mpich", "mpiexec.hydra",  "srun",         "sbatch",  "salloc",
-        "scontrol",      "sacct",          "sstat",        "seff",    "squeue",
-        "sinfo",         "module",         "ml",           NULL };
+static const char *const commands[] = { "mpirun",
+                                        "mpirun.openmpi",
+                                        "mpirun.mpich",
+                                        "mpiexec",
+                                        "mpiexec.openmpi",
+                                        "mpiexec.mpich",
+                                        "mpiexec.hydra",
+                                        "srun",
+                                        "sbatch",
+                                        "salloc",
+                                        "scontrol",
+                                        "sacct",
+                                        "sstat",
+                                        "seff",
+                                        "squeue",
+                                        "sinfo",
+                                        "sacctmgr",
+                                        "sshare",
+                                        "module",
+                                        "ml",
+                                        NULL };
 
 /* These scripts call the shell functions that replace conda and similar tools. */
 #define LOAD_FUNCTIONS ". " INF_STEP_FUNCTIONS_FILE "\n"

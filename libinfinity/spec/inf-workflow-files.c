@@ -26,8 +26,8 @@ inf_workflow_file_is_queue (const char *path)
 gboolean
 inf_program_is_from_slurm (const char *program)
 {
-  static const char *const names[]
-      = { "sacct", "sbatch", "scancel", "scontrol", "sinfo", "squeue", "srun", NULL };
+  static const char *const names[] = { "sacct", "sacctmgr", "sbatch", "scancel", "scontrol",
+                                       "sinfo", "squeue",   "srun",   "sshare",  NULL };
 
   return g_strv_contains (names, basename (program));
 }

@@ -41,6 +41,7 @@ a=$(add --job-name rule --output "$PWD/logs/%j.log" --export=ALL --comment c -p 
     --mem 10 --ntasks 1 --cpus-per-task 1 -D "$PWD" --wrap 'srun -n1 --cpu-bind=q true')
 await $a COMPLETED
 account=$(sacct -nu me -o Account%256 '|' tail -1); is "${account// }" ""
+accounts=$(sacctmgr -n -s list user me format=account%256 && sshare -U --noheader); is "$accounts" ""
 is "$(sacct -P -n --format=JobIdRaw,State -j $a)" "$a|COMPLETED"
 is "$(sacct -X --parsable2 --clusters all --noheader --format=JobIdRaw,State \
       --starttime 2020-01-01T00:00 --endtime now --name rule)" "$a|COMPLETED"
