@@ -261,7 +261,7 @@ format_field (const Field *field, const InfQueuedStep *step)
     case FIELD_ID:
       return inf_workflow_query_format_id (step);
     case FIELD_RAW_ID:
-      return format_number (step->id);
+      return format_number (step->job_id);
     case FIELD_NAME:
       return step->submission->options.name;
     case FIELD_STATE:

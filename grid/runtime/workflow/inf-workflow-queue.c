@@ -226,8 +226,13 @@ inf_workflow_queue_find (const char *text, unsigned *ret_id)
   if (!step || *end != '\0')
     return 0;
   *ret_id = step->id;
-  bool names_submission = !has_index && step->id == step->submission->id;
-  return names_submission ? step->submission->n_steps : 1;
+  if (has_index)
+    return 1;
+  if (step->id == step->submission->id)
+    return step->submission->n_steps;
+  /* The text is the job id of one task; see add_step(). */
+  *ret_id = step->id - 1;
+  return 1;
 }
 
 static _Noreturn void
@@ -409,13 +414,16 @@ free_entry (Entry *entry)
   free (entry);
 }
 
+/* As in Slurm, the last task of an array has the array's id, and each other one has the next free
+ * id. Tools that wait for that id would otherwise go on after the first task. */
 static void
-add_step (InfSubmission *submission, unsigned index)
+add_step (InfSubmission *submission, unsigned index, bool is_last)
 {
   Step *step = inf_step_need (calloc (1, sizeof *step));
 
   assert (totals.n_steps < INF_STEP_MAX_QUEUED);
   step->public.id = totals.first_id + totals.n_steps;
+  step->public.job_id = is_last ? submission->id : step->public.id + 1;
   step->public.index = index;
   step->public.submission = submission;
   TAILQ_INIT (&step->dependents);
@@ -445,7 +453,7 @@ inf_workflow_queue_add (const InfStepFrame *const *parts, FILE *errors)
   submission->id = totals.first_id + totals.n_steps;
   submission->wait_fd = -1;
   for (unsigned i = 0; i < n_steps; i++)
-    add_step (submission, indices ? indices[i] : 0);
+    add_step (submission, indices ? indices[i] : 0, i == n_steps - 1);
   free (indices);
 
   entry->next_id = submission->id;
@@ -845,12 +853,13 @@ restore_step (InfQueuedStep *step, bool had_ended)
       if (step->state == INF_QUEUED_RUNNING)
         fprintf (stderr,
                  "Step %u (%s) was interrupted. It runs again, and may append to files twice.\n",
-                 step->id, step->submission->options.name);
+                 step->job_id, step->submission->options.name);
       *step = (InfQueuedStep){
         .id = step->id,
         .index = step->index,
         .state = INF_QUEUED_PENDING,
         .submission = step->submission,
+        .job_id = step->job_id,
       };
     }
   assert (step->state != INF_QUEUED_RUNNING);

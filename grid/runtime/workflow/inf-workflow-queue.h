@@ -60,6 +60,7 @@ typedef struct
   time_t end_s;       /* likewise; 0 until it ends */
   /* The fields above are saved. */
   InfSubmission *submission;
+  unsigned job_id;       /* its SLURM_JOB_ID, which differs from @id only in an array */
   const char *nodes;     /* the names of its hosts, if it has started in this attempt */
   long long start_us;    /* like start_s, if it has started in this attempt */
   long long run_us;      /* if it has also ended in this attempt */

@@ -54,8 +54,8 @@ write_step (FILE *stream, const InfQueuedStep *step, unsigned position)
   /* Only whole seconds are left of a step that has ended in an earlier attempt. */
   if (run_us == 0 && step->start_s != 0 && step->end_s > step->start_s)
     run_us = (step->end_s - step->start_s) * 1000000LL;
-  fprintf (stream, "@infinity step %u %u %s %d %lld", position, step->id, state_names[step->state],
-           step->status, run_us);
+  fprintf (stream, "@infinity step %u %u %s %d %lld", position, step->job_id,
+           state_names[step->state], step->status, run_us);
   if (step->ending)
     fprintf (stream, " %lld %lld %.*s", step->ending->line_age_us, step->ending->file_age_us,
              INF_LAST_FILE_MAX_BYTES, step->ending->file);

@@ -228,7 +228,7 @@ describe_start (const InfQueuedStep *step)
   unsigned second_id = last_id > first_id ? first_id + 1 : first_id;
 
   return (InfStepStart){
-    .id = step->id,
+    .id = step->job_id,
     .index = step->index,
     .array_id = first_id,
     .n_indices = submission->n_steps,
