@@ -20,6 +20,7 @@
 #include "grid/runtime/array/inf-task-agent.h"
 #include "grid/runtime/array/inf-task-runner.h"
 #include "grid/runtime/slurm/inf-sbatch.h"
+#include "grid/runtime/slurm/inf-script-info.h"
 #include "grid/runtime/slurm/inf-script-runner.h"
 #include "grid/runtime/slurm/inf-srun-rank.h"
 #include "grid/runtime/slurm/inf-srun.h"

@@ -39,6 +39,7 @@ step_sources = step_base_sources + files(
   'array/inf-task-writes.c',
   'slurm/inf-rank-placement.c',
   'slurm/inf-sbatch.c',
+  'slurm/inf-script-info.c',
   'slurm/inf-script-process.c',
   'slurm/inf-script-runner.c',
   'slurm/inf-script-timer.c',

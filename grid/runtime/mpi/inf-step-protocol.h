@@ -50,10 +50,16 @@
 #define INF_STEP_CHDIR_VARIABLE "INFINITY_CHDIR"
 /* The value of its --signal. */
 #define INF_STEP_SIGNAL_VARIABLE "INFINITY_SIGNAL"
-/* For that and for a workflow: the microseconds from the script's start until its SIGTERM. */
+/* The microseconds from the script's start until its SIGTERM. */
 #define INF_STEP_LIMIT_VARIABLE "INFINITY_LIMIT_US"
 /* If set, the job's controls are one line with the current value of that limit. */
 #define INF_STEP_EXTENSIBLE_VARIABLE "INFINITY_EXTENSIBLE"
+/* For scontrol and squeue: the time limit that a script or step has requested, or 0 for none, and
+ * the absolute paths of the script and its output files. */
+#define INF_STEP_REQUESTED_LIMIT_VARIABLE "INFINITY_REQUESTED_LIMIT_S"
+#define INF_STEP_SCRIPT_PATH_VARIABLE "INFINITY_SCRIPT_PATH"
+#define INF_STEP_OUTPUT_PATH_VARIABLE "INFINITY_SCRIPT_OUTPUT"
+#define INF_STEP_ERROR_PATH_VARIABLE "INFINITY_SCRIPT_ERROR"
 /* The numbers of all of the job's cards, such as "0,1". */
 #define INF_STEP_GPUS_VARIABLE "INFINITY_JOB_GPUS"
 /* If set, srun and sbatch ignore requests for GPUs. */

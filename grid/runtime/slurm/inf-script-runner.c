@@ -2,6 +2,7 @@
 
 #include "grid/runtime/preload/inf-first-access.h"
 #include "grid/runtime/preload/inf-write-mark.h"
+#include "grid/runtime/slurm/inf-script-info.h"
 #include "grid/runtime/slurm/inf-script-process.h"
 #include "grid/runtime/slurm/inf-script-timer.h"
 #include "grid/runtime/slurm/inf-srun-rank.h"
@@ -11,7 +12,6 @@
 #include "grid/runtime/step/inf-step-file.h"
 #include "grid/runtime/step/inf-step-frame.h"
 #include "grid/runtime/step/inf-step-processes.h"
-#include "grid/runtime/step/inf-step-text.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -26,7 +26,7 @@
 #include <unistd.h>
 
 /* Runs a job script, and copies its output to both its output files and the job's log. This file
- * also has the script's scontrol and module commands. */
+ * also has the script's module command. */
 
 /* How long output is still copied after the script has exited, if it left processes behind. */
 #define DRAIN_MS 500
@@ -301,6 +301,9 @@ inf_script_runner_run_main (const char *output, const char *error, char **argv,
     return inf_step_fail ("cannot create files in %s", INF_STEP_DIR);
   if (!open_files (output, error))
     return EXIT_FAILURE;
+  const char *limit_us = getenv (INF_STEP_LIMIT_VARIABLE);
+  inf_script_info_set_paths (argv[0], runner.output_file, runner.error_file);
+  inf_script_info_set_times (limit_us ? atoll (limit_us) : INF_SCRIPT_NEVER);
   prctl (PR_SET_NAME, INF_STEP_WRAPPER_NAME);
   signal (SIGURG, on_grace);
   if (!start_script (argv, run_main))
@@ -331,66 +334,6 @@ void
 inf_script_runner_set_environment (void)
 {
   inf_script_process_set_variables ();
-}
-
-static const char *
-get_variable (const char *name)
-{
-  const char *value = getenv (name);
-
-  return value ? value : "";
-}
-
-/* @list: NULL for the job's hosts */
-static int
-show_hostnames (const char *list)
-{
-  if (!list)
-    list = get_variable ("SLURM_JOB_NODELIST");
-  if (strchr (list, '['))
-    {
-      inf_step_fail ("Infinity does not support ranges such as '%s'", list);
-      return EXIT_FAILURE;
-    }
-  for (; *list; list++)
-    putchar (*list == ',' ? '\n' : *list);
-  if (putchar ('\n') == EOF)
-    return EXIT_FAILURE;
-  return EXIT_SUCCESS;
-}
-
-/* @id: NULL for this job */
-static int
-show_job (const char *id)
-{
-  bool is_other = id && atoi (id) > 0 && strcmp (id, get_variable ("SLURM_JOB_ID")) != 0;
-
-  if (is_other && getenv (INF_STEP_WORKFLOW_VARIABLE))
-    {
-      inf_step_fail ("Infinity shows only the current step; use sacct for others");
-      return EXIT_FAILURE;
-    }
-  printf ("JobId=%s JobName=%s\n   NodeList=%s\n   NumNodes=%s NumTasks=%s\n   WorkDir=%s\n",
-          get_variable ("SLURM_JOB_ID"), get_variable ("SLURM_JOB_NAME"),
-          get_variable ("SLURM_JOB_NODELIST"), get_variable ("SLURM_JOB_NUM_NODES"),
-          get_variable ("SLURM_NTASKS"), get_variable ("SLURM_SUBMIT_DIR"));
-  return EXIT_SUCCESS;
-}
-
-/* @args: (array zero-terminated=1): the arguments, without argv[0] */
-int
-inf_step_scontrol (char **args)
-{
-  bool is_show = args[0] && args[1] && strcmp (args[0], "show") == 0;
-  const char *subject = is_show ? args[1] : "";
-
-  errno = 0;
-  if (strcmp (subject, "hostnames") == 0 || strcmp (subject, "hostname") == 0)
-    return show_hostnames (args[2]);
-  if (inf_step_has_prefix (subject, "job"))
-    return show_job (args[2]);
-  inf_step_fail ("Infinity supports only 'show hostnames' and 'show job'");
-  return EXIT_FAILURE;
 }
 
 /* Runs `module` or `ml`, which do nothing. Only the first call says so. */

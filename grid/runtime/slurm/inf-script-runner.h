@@ -12,6 +12,5 @@ size_t inf_step_remove_warnings (char *data, size_t size_bytes);
 int inf_script_runner_run (const char *output, const char *error, char **argv);
 int inf_script_runner_run_main (const char *output, const char *error, char **argv,
                                 InfScriptMain run_main);
-int inf_step_scontrol (char **args);
 int inf_step_module (void);
 void inf_script_runner_set_environment (void);

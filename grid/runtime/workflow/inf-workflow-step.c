@@ -1,6 +1,7 @@
 #include "grid/runtime/workflow/inf-workflow-step.h"
 
 #include "grid/runtime/slurm/inf-rank-placement.h"
+#include "grid/runtime/slurm/inf-script-info.h"
 #include "grid/runtime/slurm/inf-script-process.h"
 #include "grid/runtime/slurm/inf-script-timer.h"
 #include "grid/runtime/slurm/inf-srun-rank.h"
@@ -170,6 +171,7 @@ enter_working_dir (const char *submit_dir)
     return false;
   char *dir = get_current_dir_name ();
   setenv ("PWD", dir ? dir : ".", 1);
+  setenv (INF_STEP_CHDIR_VARIABLE, dir ? dir : ".", 1);
   return true;
 }
 
@@ -227,7 +229,14 @@ prepare (int fd, const InfStepStart *start)
       inf_step_fail ("cannot create files in %s", INF_STEP_DIR);
       return false;
     }
-  return enter_working_dir (submit_dir) && open_streams ();
+  if (!enter_working_dir (submit_dir) || !open_streams ())
+    return false;
+  inf_step_set_number (INF_STEP_REQUESTED_LIMIT_VARIABLE, (unsigned)options.limit_s);
+  inf_script_info_set_paths (options.command[0], output_file, error_file);
+  inf_script_info_set_times (options.limit_s > 0
+                                 ? MIN ((long long)options.limit_s * 1000000, start->left_us)
+                                 : start->left_us);
+  return true;
 }
 
 static void

@@ -118,7 +118,7 @@ get_script_limit_us (const InfRun *run)
   return limit_us - inf_job_grace_us (limit_us);
 }
 
-/* Returns whether the job's script or workflow needs to know its time limit. */
+/* Returns whether the job's script or workflow needs to follow changes of its time limit. */
 static gboolean
 has_script_timer (const InfJobSpec *spec)
 {
@@ -138,9 +138,10 @@ add_script_options (char **env, const InfRun *run)
     env = g_environ_setenv (env, INF_STEP_SIGNAL_VARIABLE, spec->signal, TRUE);
   if (spec->ignores_gpus)
     env = g_environ_setenv (env, INF_STEP_IGNORE_GPUS_VARIABLE, "1", TRUE);
+  env = set_number (env, INF_STEP_REQUESTED_LIMIT_VARIABLE, spec->time_limit_us / G_USEC_PER_SEC);
+  env = set_number (env, INF_STEP_LIMIT_VARIABLE, (guint64)get_script_limit_us (run));
   if (!has_script_timer (spec))
     return env;
-  env = set_number (env, INF_STEP_LIMIT_VARIABLE, (guint64)get_script_limit_us (run));
   env = g_environ_setenv (env, INF_STEP_JOB_NAME_VARIABLE, run->job->name, TRUE);
   /* An array cannot be extended, and its controls are for the task runner. */
   if (inf_run_is_batch (run))
