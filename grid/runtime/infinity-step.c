@@ -35,6 +35,7 @@
 #include "grid/runtime/step/inf-step-ranks.h"
 #include "grid/runtime/step/inf-step-server.h"
 #include "grid/runtime/step/inf-step-text.h"
+#include "grid/runtime/workflow/inf-workflow-query.h"
 #include "grid/runtime/workflow/inf-workflow-step.h"
 #include "grid/runtime/workflow/inf-workflow.h"
 #include "grid/software/inf-device-paths.h"
@@ -379,6 +380,11 @@ run_command (const char *name, int argc, char **argv)
     return run_queue_command (name, argc, argv);
   if (strcmp (name, "sbatch") == 0)
     return inf_step_fail (INF_SLURM_NEEDS_WORKFLOW_TEXT);
+  if (strcmp (name, "squeue") == 0)
+    {
+      inf_workflow_query_list_own_job (argv + 1);
+      return 0;
+    }
   if (strcmp (name, "salloc") == 0)
     return inf_step_fail ("a job cannot submit other jobs");
   /* Scripts often end with a report such as sacct's, which must not make the job fail. */

@@ -59,7 +59,7 @@ is "$(squeue --user=me --states=PD,CF,RF,RH,RQ,SE --noheader --format=%i -r | xa
 scancel ${c}_0 $b --clusters=all
 await $b,$c 'CANCELLED CANCELLED COMPLETED'
 is "$(sacct -o JobID,State,NodeList --parsable2 -j ${c}_0 -j ${c}_1 | xargs)" \
-   "JobID|State|NodeList ${c}_0|CANCELLED| ${c}_1|COMPLETED|$here"
+   "JobID|State|NodeList ${c}_0|CANCELLED|None assigned ${c}_1|COMPLETED|$here"
 is "$(cat ${c}_1_0)" 'x y'
 for option in -c3 -n5 -N3 --mem=99T -wnone; do refused 'never start' sbatch $option --wrap true; done
 refused 'the job has 0' sbatch --gres=gpu:1 --wrap true

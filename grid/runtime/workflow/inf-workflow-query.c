@@ -1,23 +1,27 @@
 #include "grid/runtime/workflow/inf-workflow-query.h"
 
+#include "grid/runtime/slurm/inf-script-info.h"
+#include "grid/runtime/slurm/inf-script-timer.h"
 #include "grid/runtime/slurm/inf-step-request.h"
 #include "grid/runtime/step/inf-step-clock.h"
 #include "grid/runtime/step/inf-step-error.h"
+#include "grid/runtime/step/inf-step-hosts.h"
 #include "grid/runtime/step/inf-step-text.h"
 
 #include <assert.h>
 #include <ctype.h>
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
-/* squeue, sacct, sinfo and scancel, which run in the queue process. */
+/* squeue, sacct, sinfo and scancel, which run in the queue process. Outside a workflow, squeue
+ * runs by itself, and lists only its own job. */
 
 #define MAX_COLUMNS 64
 #define MAX_WIDTH 1024
 #define MAX_OPTIONS 16
-#define SACCT_WIDTH 10
-#define SACCT_ID_WIDTH 18
 #define PARTITION "infinity"
 
 typedef enum
@@ -115,7 +119,7 @@ static const struct
   const char *default_format;
 } commands[N_COMMANDS] = {
   [SQUEUE] = { "squeue", squeue_options, "%.18i %.9P %.8j %.8u %.2t %.10M %.6D %R" },
-  [SACCT] = { "sacct", sacct_options, "JobID%-18,JobName,Partition,State,ExitCode" },
+  [SACCT] = { "sacct", sacct_options, "JobID,JobName,Partition,Account,AllocCPUS,State,ExitCode" },
   [SINFO] = { "sinfo", sinfo_options, "%9P %.5a %.10l %.6D %N" },
   [SCANCEL] = { "scancel", scancel_options, "" },
 };
@@ -135,14 +139,20 @@ typedef enum
   FIELD_END, /* of a list */
   FIELD_ID,
   FIELD_RAW_ID,
+  FIELD_ARRAY_ID,
+  FIELD_INDEX,
   FIELD_NAME,
   FIELD_STATE,
   FIELD_STATE_CODE,
   FIELD_USER,
   FIELD_NODES,
   FIELD_NODES_OR_REASON,
+  FIELD_REASON,
   FIELD_N_NODES,
+  FIELD_N_CPUS,
   FIELD_ELAPSED,
+  FIELD_LIMIT,
+  FIELD_LEFT,
   FIELD_EXIT_CODE,
   FIELD_ALL_NODES,
   FIELD_N_ALL_NODES,
@@ -155,24 +165,31 @@ typedef struct
   char letter;       /* in a format of squeue or sinfo; 0 if only sacct has the field */
   const char *title; /* in their header */
   const char *name;  /* in sacct; NULL if that lacks the field */
+  int width;         /* sacct's default, as in #Column */
   const char *constant;
 } Field;
 
 static const Field step_fields[] = {
-  { FIELD_ID, 'i', "JOBID", "JobID" },
-  { FIELD_RAW_ID, 'A', "JOBID", "JobIDRaw" },
-  { FIELD_NAME, 'j', "NAME", "JobName" },
-  { FIELD_STATE, 'T', "STATE", "State" },
+  { FIELD_ID, 'i', "JOBID", "JobID", -12 },
+  { FIELD_RAW_ID, 'A', "JOBID", "JobIDRaw", -12 },
+  { FIELD_ARRAY_ID, 'F', "ARRAY_JOB_ID" },
+  { FIELD_INDEX, 'K', "ARRAY_TASK_ID" },
+  { FIELD_NAME, 'j', "NAME", "JobName", 10 },
+  { FIELD_STATE, 'T', "STATE", "State", 10 },
   { FIELD_STATE_CODE, 't', "ST" },
-  { FIELD_CONSTANT, 'P', "PARTITION", "Partition", .constant = PARTITION },
-  { FIELD_USER, 'u', "USER", "User" },
-  { FIELD_CONSTANT, 'a', "ACCOUNT", "Account", .constant = "" },
-  { FIELD_NODES, 'N', "NODELIST", "NodeList" },
+  { FIELD_CONSTANT, 'P', "PARTITION", "Partition", 10, .constant = PARTITION },
+  { FIELD_USER, 'u', "USER", "User", 9 },
+  { FIELD_CONSTANT, 'a', "ACCOUNT", "Account", 10, .constant = "" },
+  { FIELD_NODES, 'N', "NODELIST", "NodeList", 15 },
   { FIELD_NODES_OR_REASON, 'R', "NODELIST(REASON)" },
-  { FIELD_CONSTANT, 'r', "REASON", "Reason", .constant = "None" },
-  { FIELD_N_NODES, 'D', "NODES", "NNodes" },
-  { FIELD_ELAPSED, 'M', "TIME", "Elapsed" },
-  { FIELD_EXIT_CODE, .name = "ExitCode" },
+  { FIELD_REASON, 'r', "REASON" },
+  { FIELD_CONSTANT, .name = "Reason", .width = 22, .constant = "None" },
+  { FIELD_N_NODES, 'D', "NODES", "NNodes", 8 },
+  { FIELD_N_CPUS, 'C', "CPUS", "AllocCPUS", 10 },
+  { FIELD_ELAPSED, 'M', "TIME", "Elapsed", 10 },
+  { FIELD_LIMIT, 'l', "TIME_LIMIT", "Timelimit", 10 },
+  { FIELD_LEFT, 'L', "TIME_LEFT" },
+  { FIELD_EXIT_CODE, .name = "ExitCode", .width = 8 },
   { FIELD_END },
 };
 
@@ -197,12 +214,16 @@ typedef struct
 {
   Command command;
   FILE *out;
+  InfQueuedStep *own_job; /* outside a workflow, this replaces the queue's steps */
+  long long left_us;      /* until the job's time limit, or INF_SCRIPT_NEVER */
 
   /* A step must pass each of these three filters that is not NULL. */
   bool *is_selected; /* by position in the queue */
   const char *names;
   const char *states;
   bool has_user;
+  unsigned n_ids; /* that the arguments name */
+  unsigned n_unknown_ids;
 
   const char *format;
   bool omits_header;
@@ -233,28 +254,68 @@ inf_workflow_query_format_id (const InfQueuedStep *step)
   return formatted;
 }
 
-static const char *
-format_elapsed (const InfQueuedStep *step)
+static long long
+get_elapsed_s (const Query *query, const InfQueuedStep *step)
 {
   time_t end_s = step->state == INF_QUEUED_RUNNING ? inf_step_now_us () / 1000000 : step->end_s;
-  unsigned seconds = step->start_s != 0 && end_s != 0 ? (unsigned)(end_s - step->start_s) : 0;
 
-  snprintf (formatted, sizeof formatted, "%02u:%02u:%02u", seconds / 3600, seconds / 60 % 60,
-            seconds % 60);
-  return formatted;
+  if (query->own_job)
+    return inf_script_info_get_elapsed_s ();
+  return step->start_s != 0 && end_s != 0 ? end_s - step->start_s : 0;
 }
 
 static const char *
-get_variable (const char *name)
+format_duration (const Query *query, long long seconds)
 {
-  const char *value = getenv (name);
+  if (seconds == INF_SCRIPT_NEVER)
+    return "UNLIMITED";
+  return inf_script_info_format_duration (MAX (seconds, 0), query->command == SACCT);
+}
 
-  return value ? value : "";
+static long long
+get_limit_s (const InfQueuedStep *step)
+{
+  uint64_t limit_s = step->submission->options.limit_s;
+
+  return limit_s > 0 ? (long long)limit_s : INF_SCRIPT_NEVER;
+}
+
+/* A running step also ends with its job. */
+static long long
+get_left_s (const Query *query, const InfQueuedStep *step)
+{
+  long long left_s = get_limit_s (step);
+
+  if (left_s != INF_SCRIPT_NEVER)
+    left_s -= get_elapsed_s (query, step);
+  if (step->state != INF_QUEUED_RUNNING || query->left_us == INF_SCRIPT_NEVER)
+    return left_s;
+  return MIN (left_s, query->left_us / 1000000);
+}
+
+static const char *
+format_nodes_or_reason (const InfQueuedStep *step)
+{
+  if (step->nodes && !inf_queued_state_is_failure (step->state))
+    return step->nodes;
+  snprintf (formatted, sizeof formatted, "(%s)", inf_queued_step_get_reason (step));
+  return formatted;
+}
+
+static unsigned
+count_cpus (const Query *query, const InfQueuedStep *step)
+{
+  const InfSlurmOptions *options = &step->submission->options;
+
+  /* sacct counts the CPUs that a step has got, and squeue also those that it waits for. */
+  if (query->command == SACCT && step->start_s == 0)
+    return 0;
+  return step->n_slots > 0 ? step->n_slots : options->n_ranks * options->cpus_per_rank;
 }
 
 /* @step: NULL for the fields of the partition */
 static const char *
-format_field (const Field *field, const InfQueuedStep *step)
+format_field (const Query *query, const Field *field, const InfQueuedStep *step)
 {
   switch (field->kind)
     {
@@ -262,6 +323,10 @@ format_field (const Field *field, const InfQueuedStep *step)
       return inf_workflow_query_format_id (step);
     case FIELD_RAW_ID:
       return format_number (step->job_id);
+    case FIELD_ARRAY_ID:
+      return format_number (step->submission->id);
+    case FIELD_INDEX:
+      return step->submission->options.array ? format_number (step->index) : "N/A";
     case FIELD_NAME:
       return step->submission->options.name;
     case FIELD_STATE:
@@ -269,30 +334,47 @@ format_field (const Field *field, const InfQueuedStep *step)
     case FIELD_STATE_CODE:
       return state_names[step->state].code;
     case FIELD_USER:
-      return get_variable ("SLURM_JOB_USER");
+      return inf_script_info_get_text ("SLURM_JOB_USER");
     case FIELD_NODES:
+      if (step->start_s == 0 && query->command == SACCT)
+        return "None assigned";
       return step->nodes ? step->nodes : "";
     case FIELD_NODES_OR_REASON:
-      return step->nodes ? step->nodes : "(None)";
+      return format_nodes_or_reason (step);
+    case FIELD_REASON:
+      return inf_queued_step_get_reason (step);
     case FIELD_N_NODES:
       if (step->nodes)
         return format_number (inf_step_count_items (step->nodes));
       return format_number (step->submission->options.min_nodes);
+    case FIELD_N_CPUS:
+      return format_number (count_cpus (query, step));
     case FIELD_ELAPSED:
-      return format_elapsed (step);
+      return format_duration (query, get_elapsed_s (query, step));
+    case FIELD_LIMIT:
+      return format_duration (query, get_limit_s (step));
+    case FIELD_LEFT:
+      return format_duration (query, get_left_s (query, step));
     case FIELD_EXIT_CODE:
-      snprintf (formatted, sizeof formatted, "%d:0", step->status);
+      snprintf (formatted, sizeof formatted, "%d:%d", step->signal != 0 ? 0 : step->status,
+                step->signal);
       return formatted;
     case FIELD_ALL_NODES:
-      return get_variable ("SLURM_JOB_NODELIST");
+      return inf_script_info_get_text ("SLURM_JOB_NODELIST");
     case FIELD_N_ALL_NODES:
-      return get_variable ("SLURM_JOB_NUM_NODES");
+      return inf_script_info_get_text ("SLURM_JOB_NUM_NODES");
     case FIELD_CONSTANT:
     case FIELD_END:
     default:
       assert (field->constant);
       return field->constant;
     }
+}
+
+static unsigned
+count_steps (const Query *query)
+{
+  return query->own_job ? 1 : inf_workflow_queue_get_totals ()->n_steps;
 }
 
 /* Writes the error for @prefix followed by @text. Returns false. */
@@ -316,7 +398,15 @@ select_id (Query *query, const char *id_text)
     return true;
   if (after_digits != '\0')
     return refuse (query, "", id_text);
+  query->n_ids++;
+  if (query->own_job)
+    {
+      query->is_selected[0] |= inf_script_info_has_id (id_text);
+      return true;
+    }
   unsigned n_steps = inf_workflow_queue_find (id_text, &first_id);
+  if (!inf_workflow_queue_get ((unsigned)strtoul (id_text, NULL, 10)))
+    query->n_unknown_ids++;
   for (unsigned i = 0; i < n_steps; i++)
     query->is_selected[first_id - inf_workflow_queue_get_totals ()->first_id + i] = true;
   return true;
@@ -325,7 +415,7 @@ select_id (Query *query, const char *id_text)
 static bool
 select_ids (Query *query, char *list)
 {
-  unsigned n_steps = inf_workflow_queue_get_totals ()->n_steps;
+  unsigned n_steps = count_steps (query);
 
   if (!query->is_selected)
     query->is_selected = inf_step_need (calloc (n_steps + 1, sizeof *query->is_selected));
@@ -463,9 +553,7 @@ add_named_column (Query *query, char *item, bool is_last)
     return add_column (query, field, 0, is_last && !query->has_final_bar ? "" : "|");
   if (width_text)
     return add_column (query, field, atoi (width_text), " ");
-  if (field->kind == FIELD_ID || field->kind == FIELD_RAW_ID)
-    return add_column (query, field, -SACCT_ID_WIDTH, " ");
-  return add_column (query, field, SACCT_WIDTH, " ");
+  return add_column (query, field, field->width, " ");
 }
 
 /* @item: [.][WIDTH]LETTER and any text, from a format of squeue or sinfo. The dot aligns right */
@@ -515,13 +603,17 @@ parse_lettered_format (Query *query, char *format)
 }
 
 static void
-print_cell (const Query *query, const Column *column, const char *text)
+print_cell (const Query *query, const Column *column, const char *text, bool marks_cut)
 {
   /* Tools pass ids to other commands, so those are never shortened. */
   bool is_id = column->field->kind == FIELD_ID || column->field->kind == FIELD_RAW_ID;
   int max_length = column->width == 0 || is_id ? -1 : abs (column->width);
+  bool is_cut = max_length > 0 && strlen (text) > (size_t)max_length;
 
-  fprintf (query->out, "%*.*s%s", column->width, max_length, text, column->suffix);
+  if (is_cut && marks_cut)
+    fprintf (query->out, "%.*s+%s", max_length - 1, text, column->suffix);
+  else
+    fprintf (query->out, "%*.*s%s", column->width, max_length, text, column->suffix);
 }
 
 static void
@@ -544,7 +636,8 @@ print_header (const Query *query)
     {
       const Field *field = query->columns[i].field;
 
-      print_cell (query, &query->columns[i], query->command == SACCT ? field->name : field->title);
+      print_cell (query, &query->columns[i], query->command == SACCT ? field->name : field->title,
+                  false);
     }
   fputc ('\n', query->out);
   if (query->command == SACCT && !query->has_bars)
@@ -557,7 +650,8 @@ print_row (const Query *query, const InfQueuedStep *step)
 {
   fputs (query->prefix, query->out);
   for (unsigned i = 0; i < query->n_columns; i++)
-    print_cell (query, &query->columns[i], format_field (query->columns[i].field, step));
+    print_cell (query, &query->columns[i], format_field (query, query->columns[i].field, step),
+                query->command == SACCT);
   fputc ('\n', query->out);
 }
 
@@ -580,7 +674,7 @@ static InfQueuedStep *
 get_matching_step (const Query *query, unsigned position)
 {
   unsigned id = inf_workflow_queue_get_totals ()->first_id + position;
-  InfQueuedStep *step = inf_workflow_queue_get (id);
+  InfQueuedStep *step = query->own_job ? query->own_job : inf_workflow_queue_get (id);
 
   if (query->is_selected && !query->is_selected[position])
     return NULL;
@@ -619,7 +713,7 @@ print_rows (const Query *query)
       print_row (query, NULL);
       return;
     }
-  for (unsigned i = 0; i < inf_workflow_queue_get_totals ()->n_steps; i++)
+  for (unsigned i = 0; i < count_steps (query); i++)
     {
       const InfQueuedStep *step = get_matching_step (query, i);
 
@@ -631,6 +725,13 @@ print_rows (const Query *query)
 static bool
 print_table (Query *query)
 {
+  /* Scripts wait for a step with "while squeue -j ID". Slurm's fails only for a single id. */
+  if (query->command == SQUEUE && query->n_ids == 1 && query->n_unknown_ids == 1)
+    {
+      fputs ("Invalid job id specified", query->out);
+      return false;
+    }
+
   char *format = inf_step_need (strdup (query->format));
   bool is_valid = query->command == SACCT ? parse_named_format (query, format)
                                           : parse_lettered_format (query, format);
@@ -652,25 +753,84 @@ find_command (const char *name)
   return command;
 }
 
+/* @args: without the command's name. They are changed */
+static bool
+run_query (Query *query, char **args, InfStepCancelFunc cancel)
+{
+  query->format = commands[query->command].default_format;
+  if (query->command == SQUEUE)
+    query->states = "PD,R";
+
+  bool is_done = read_arguments (query, args);
+  if (is_done && query->command == SCANCEL)
+    is_done = cancel_steps (query, cancel);
+  else if (is_done)
+    is_done = print_table (query);
+  free (query->is_selected);
+  return is_done;
+}
+
 /* @frame: the command's name and arguments. If this returns false, @out has only the reason. */
 bool
 inf_workflow_query_run (const InfStepFrame *frame, InfStepCancelFunc cancel, FILE *out)
 {
-  Query query = { .command = find_command (frame->data), .out = out };
+  Query query = {
+    .command = find_command (frame->data),
+    .out = out,
+    .left_us = inf_script_timer_get_left_us (),
+  };
 
   if (query.command == N_COMMANDS)
     return false;
-  query.format = commands[query.command].default_format;
-  if (query.command == SQUEUE)
-    query.states = "PD,R";
-
   char **argv = inf_step_frame_split (frame);
-  bool is_done = read_arguments (&query, argv + 1);
-  if (is_done && query.command == SCANCEL)
-    is_done = cancel_steps (&query, cancel);
-  else if (is_done)
-    is_done = print_table (&query);
-  free (query.is_selected);
+  bool is_done = run_query (&query, argv + 1, cancel);
   free (argv);
   return is_done;
+}
+
+/* Describes this job script as a running step. */
+static InfQueuedStep *
+describe_own_job (void)
+{
+  static InfStepHosts hosts;
+  static InfSubmission submission;
+  static InfQueuedStep step = { .state = INF_QUEUED_RUNNING, .submission = &submission };
+
+  step.id = (unsigned)inf_script_info_get_number ("SLURM_JOB_ID");
+  step.job_id = step.id;
+  step.index = (unsigned)inf_script_info_get_number ("SLURM_ARRAY_TASK_ID");
+  step.nodes = inf_script_info_get_text ("SLURM_JOB_NODELIST");
+  inf_step_hosts_read (&hosts);
+  for (unsigned i = 0; i < hosts.n; i++)
+    step.n_slots += hosts.items[i].n_cpus;
+  submission.id = (unsigned)inf_script_info_get_number ("SLURM_ARRAY_JOB_ID") ?: step.id;
+  submission.options.array = getenv ("SLURM_ARRAY_TASK_ID");
+  submission.options.name = inf_script_info_get_text ("SLURM_JOB_NAME");
+  submission.options.limit_s = inf_script_info_get_number (INF_STEP_REQUESTED_LIMIT_VARIABLE);
+  return &step;
+}
+
+/* Runs the squeue of a job that is not a workflow. A script may end with such a report, so an
+ * unsupported option only gets a notice. @args: without argv[0] */
+void
+inf_workflow_query_list_own_job (char **args)
+{
+  long long end_s = inf_script_info_get_number ("SLURM_JOB_END_TIME");
+  char *text;
+  size_t size_bytes;
+  Query query = {
+    .command = SQUEUE,
+    .out = inf_step_need (open_memstream (&text, &size_bytes)),
+    .own_job = describe_own_job (),
+    .left_us = end_s > 0 ? (end_s - time (NULL)) * 1000000 : INF_SCRIPT_NEVER,
+  };
+
+  bool is_done = run_query (&query, args, NULL);
+  fclose (query.out);
+  errno = 0;
+  if (is_done)
+    fputs (text, stdout);
+  else
+    inf_step_fail ("%s", text);
+  free (text);
 }

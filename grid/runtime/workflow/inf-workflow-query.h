@@ -7,3 +7,4 @@ typedef void (*InfStepCancelFunc) (InfQueuedStep *step);
 
 const char *inf_workflow_query_format_id (const InfQueuedStep *step);
 bool inf_workflow_query_run (const InfStepFrame *frame, InfStepCancelFunc cancel, FILE *out);
+void inf_workflow_query_list_own_job (char **args);

@@ -830,6 +830,21 @@ waits_for_other_step (const InfQueuedStep *step)
   return false;
 }
 
+/* Returns Slurm's word for why @step waits or has failed. */
+const char *
+inf_queued_step_get_reason (const InfQueuedStep *step)
+{
+  if (step->state == INF_QUEUED_FAILED)
+    return "NonZeroExitCode";
+  if (step->state == INF_QUEUED_TIMEOUT)
+    return "TimeLimit";
+  if (step->state != INF_QUEUED_PENDING)
+    return "None";
+  if (waits_for_other_step (step))
+    return "Dependency";
+  return ((const Entry *)step->submission)->is_at_limit ? "JobArrayTaskLimit" : "Resources";
+}
+
 /* An interrupted step always runs again. After an attempt that @had_ended, the user has asked for a
  * retry, which also repeats the failed steps and those that depend on a repeated one. */
 static bool

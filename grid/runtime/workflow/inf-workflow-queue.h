@@ -67,6 +67,8 @@ typedef struct
   char *error_lines;     /* of a failure that is not reported yet, or NULL */
   InfStepEnding *ending; /* likewise */
   bool is_reported;      /* in its current state */
+  unsigned n_slots;      /* if it has started in this attempt */
+  int signal;            /* that has killed its script in this attempt, or 0 */
 } InfQueuedStep;
 
 typedef struct
@@ -81,6 +83,7 @@ typedef struct
 typedef bool (*InfQueueStartFunc) (InfQueuedStep *step);
 
 bool inf_queued_step_has_ended (const InfQueuedStep *step);
+const char *inf_queued_step_get_reason (const InfQueuedStep *step);
 bool inf_queued_state_is_failure (InfQueuedState state);
 
 bool inf_workflow_queue_open (unsigned first_id);

@@ -316,6 +316,7 @@ reap_children (int signals_fd)
       if (child != script)
         continue;
       result.status = (unsigned char)inf_step_exit_status (wait_status);
+      result.signal = WIFSIGNALED (wait_status) ? (unsigned char)WTERMSIG (wait_status) : 0;
       script = 0;
       /* If the host's SIGTERM has ended the script, its earlier SIGURG has arrived by now. */
       if (inf_step_read_signals (signals_fd))

@@ -25,6 +25,7 @@ typedef struct
 typedef struct
 {
   unsigned char status;
+  unsigned char signal; /* that has killed the script, or 0 */
   unsigned char has_timed_out;
   InfStepEnding ending;
   char last_lines[8192]; /* of its error output */

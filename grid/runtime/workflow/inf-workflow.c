@@ -120,6 +120,7 @@ end_step (InfQueuedStep *step, const InfStepResult *result)
   InfQueuedState state = choose_end_state (step, result);
 
   step->status = result->status;
+  step->signal = result->signal;
   if (step->status == 0 && result->has_timed_out)
     step->status = EXIT_FAILURE;
   if (inf_queued_state_is_failure (state))
@@ -273,6 +274,7 @@ start_step (InfQueuedStep *step)
 
   const char *nodes = inf_step_hosts_format_names (&hosts, start.ranks);
   step->nodes = inf_workflow_queue_intern (nodes, strlen (nodes))->data;
+  step->n_slots = connection.n_slots;
   inf_workflow_queue_mark_running (step);
 
   unsigned position = inf_rank_placement_find_first_host (&hosts, start.ranks);
