@@ -357,7 +357,18 @@ run_queue_command (const char *name, int argc, char **argv)
     }
   if (strcmp (name, "sbatch") == 0)
     return inf_sbatch_main (argv);
+  argv[0] = (char *)name;
   return inf_step_call_queue (argv);
+}
+
+static int
+run_scontrol (char **args)
+{
+  bool is_requeue = args[0] && strcmp (args[0], "requeue") == 0;
+
+  if (is_requeue && is_in_workflow ())
+    return inf_step_call_queue (args);
+  return inf_step_scontrol (args);
 }
 
 /* Acts as the command @name of a job script. */
@@ -371,7 +382,7 @@ run_command (const char *name, int argc, char **argv)
   if (strcmp (name, "srun") == 0)
     return inf_srun_main (argc, argv);
   if (strcmp (name, "scontrol") == 0)
-    return inf_step_scontrol (argv + 1);
+    return run_scontrol (argv + 1);
   if (strcmp (name, "module") == 0 || strcmp (name, "ml") == 0)
     return inf_step_module ();
   errno = 0;

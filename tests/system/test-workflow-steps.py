@@ -118,6 +118,20 @@ await $a,$b 'CANCELLED TIMEOUT'; ls child.got task.got
 status=0; sbatch -W -t 10 --signal B:USR2@599 --wrap 'sleep 1h' || status=$?; is $status 140""")
 
 
+def requeued_steps(grid):
+    """The array is at its limit when its first task is requeued, and has no pending task for its last."""
+    run(grid, r"""
+a=$(add -J again -a 1-2%1 -w $here -o runs --open-mode=append -e /dev/null --wrap 'task=$SLURM_ARRAY_TASK_ID
+  echo $task:$SLURM_RESTART_COUNT; [ "$SLURM_RESTART_COUNT" = 2 ] && exit
+  scontrol requeue ${SLURM_ARRAY_JOB_ID}_$task; exec sleep 1h')
+b=$(add -J next -d afterok:$a --wrap true)
+await $a,$b 'COMPLETED COMPLETED COMPLETED'
+is "$(xargs <runs)" '1: 1:1 1:2 2: 2:1 2:2'
+refused 'only a running step' scontrol requeue $b""")
+    expect([(task["value"], task["state"]) for task in grid.query("job tasks")],
+           [("again_1", "done"), ("again_2", "done"), ("next", "done")])
+
+
 def outcomes(grid):
     run(grid, "sbatch -a 1-5000 --wrap 'sleep 1h'; is $(squeue -h | wc -l) 5000; exit 3", status=3)
     run(grid, "sbatch -w $here --wrap 'until [ -e .infinity-steps ]; do sleep .05; done; exit 5'", status=5)
@@ -156,5 +170,5 @@ WORD=third sbatch -d afterok:$b --wrap 'echo $WORD >>order'""")
 
 
 if __name__ == "__main__":
-    run_cases({"all": [calls_of_tools, allocations, dependencies, signals, outcomes, steps_are_tasks, owner_returns]},
-              n_hosts=3)
+    run_cases({"all": [calls_of_tools, allocations, dependencies, signals, requeued_steps, outcomes, steps_are_tasks,
+                       owner_returns]}, n_hosts=3)

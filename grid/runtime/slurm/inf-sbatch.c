@@ -88,11 +88,10 @@ submit (char **words, const char *script)
   return receive_reply (fd);
 }
 
-/* Runs squeue, sacct, sinfo or scancel. */
+/* @argv: starts with "squeue", "sacct", "sinfo", "scancel" or "requeue" */
 int
 inf_step_call_queue (char **argv)
 {
-  argv[0] = program_invocation_short_name;
   const char *output = call_queue (INF_STEP_COMMAND, argv);
   if (fputs (output, stdout) == EOF)
     return EXIT_FAILURE;

@@ -230,6 +230,7 @@ inf_step_scontrol (char **args)
     return show_hostnames (args[2]);
   if (inf_step_has_prefix (subject, "job"))
     return show_job (args[2]);
-  inf_step_fail ("Infinity supports only 'show hostnames' and 'show job'");
+  inf_step_fail (
+      "Infinity supports only 'show hostnames', 'show job' and, in a workflow, 'requeue'");
   return EXIT_FAILURE;
 }

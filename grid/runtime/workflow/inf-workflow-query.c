@@ -16,8 +16,8 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* squeue, sacct, sinfo and scancel, which run in the queue process. Outside a workflow, squeue
- * runs by itself, and lists only its own job. */
+/* squeue, sacct, sinfo, scancel and `scontrol requeue`, which run in the queue process. Outside a
+ * workflow, squeue runs by itself, and lists only its own job. */
 
 #define MAX_COLUMNS 64
 #define MAX_WIDTH 1024
@@ -30,6 +30,7 @@ typedef enum
   SACCT,
   SINFO,
   SCANCEL,
+  REQUEUE,
   N_COMMANDS
 } Command;
 
@@ -110,6 +111,8 @@ static const Option scancel_options[] = {
   { { "quiet", 'Q', INF_SLURM_FLAG },             IGNORE },
   { { NULL } },
 };
+
+static const Option no_options[] = { { { NULL } } };
 /* clang-format on */
 
 static const struct
@@ -122,6 +125,7 @@ static const struct
   [SACCT] = { "sacct", sacct_options, "JobID,JobName,Partition,Account,AllocCPUS,State,ExitCode" },
   [SINFO] = { "sinfo", sinfo_options, "%9P %.5a %.10l %.6D %N" },
   [SCANCEL] = { "scancel", scancel_options, "" },
+  [REQUEUE] = { "requeue", no_options, "" },
 };
 
 static const struct
@@ -698,9 +702,28 @@ cancel_steps (const Query *query, InfStepCancelFunc cancel)
       InfQueuedStep *step = get_matching_step (query, i);
 
       if (step)
-        cancel (step);
+        cancel (step, false);
     }
   return true;
+}
+
+static bool
+requeue_steps (const Query *query, InfStepCancelFunc cancel)
+{
+  bool is_found = false;
+
+  for (unsigned i = 0; query->is_selected && i < count_steps (query); i++)
+    {
+      InfQueuedStep *step = get_matching_step (query, i);
+
+      if (!step || step->state != INF_QUEUED_RUNNING)
+        continue;
+      cancel (step, true);
+      is_found = true;
+    }
+  if (!is_found)
+    fputs ("Infinity can requeue only a running step", query->out);
+  return is_found;
 }
 
 static void
@@ -764,6 +787,8 @@ run_query (Query *query, char **args, InfStepCancelFunc cancel)
   bool is_done = read_arguments (query, args);
   if (is_done && query->command == SCANCEL)
     is_done = cancel_steps (query, cancel);
+  else if (is_done && query->command == REQUEUE)
+    is_done = requeue_steps (query, cancel);
   else if (is_done)
     is_done = print_table (query);
   free (query->is_selected);

@@ -18,6 +18,8 @@
 
 /* The steps of a workflow, their dependencies, and the file that carries them to the next attempt.
  *
+ *      ┌───────────┐ requeued
+ *      ▼           │
  *   PENDING ──▶ RUNNING ──▶ COMPLETED, CANCELLED, FAILED or TIMEOUT
  *      └──────────────────▶ CANCELLED, or FAILED if it can never fit
  *
@@ -529,6 +531,28 @@ inf_workflow_queue_mark_ended (InfQueuedStep *step, InfQueuedState state)
   step->end_s = inf_step_now_us () / 1000000;
   set_state (step, state);
   count_end (step);
+  save_step (step);
+}
+
+/* Makes a requeued step wait again, after its processes have ended. */
+void
+inf_workflow_queue_mark_pending (InfQueuedStep *step)
+{
+  InfSubmission *submission = step->submission;
+  Entry *entry = (Entry *)submission;
+  bool had_pending_steps = entry->next_id < submission->id + submission->n_steps;
+
+  assert (step->state == INF_QUEUED_RUNNING);
+  submission->n_running--;
+  step->is_requeued = false;
+  step->n_restarts++;
+  step->start_s = 0;
+  step->nodes = NULL;
+  set_state (step, INF_QUEUED_PENDING);
+  if (step->id < entry->next_id)
+    entry->next_id = step->id;
+  if (!had_pending_steps)
+    TAILQ_INSERT_TAIL (&ready, entry, link);
   save_step (step);
 }
 

@@ -67,6 +67,8 @@ typedef struct
   char *error_lines;     /* of a failure that is not reported yet, or NULL */
   InfStepEnding *ending; /* likewise */
   bool is_reported;      /* in its current state */
+  bool is_requeued;      /* by scontrol; it is still running */
+  unsigned n_restarts;   /* after that, in this attempt */
   unsigned n_slots;      /* if it has started in this attempt */
   int signal;            /* that has killed its script in this attempt, or 0 */
 } InfQueuedStep;
@@ -95,6 +97,7 @@ unsigned inf_workflow_queue_find (const char *text, unsigned *ret_id);
 void inf_workflow_queue_offer (InfQueueStartFunc start);
 void inf_workflow_queue_mark_running (InfQueuedStep *step);
 void inf_workflow_queue_mark_ended (InfQueuedStep *step, InfQueuedState state);
+void inf_workflow_queue_mark_pending (InfQueuedStep *step);
 void inf_workflow_queue_mark_cancelled (InfQueuedStep *step);
 void inf_workflow_queue_count_broken_chains (void);
 void inf_workflow_queue_save (void);

@@ -140,6 +140,10 @@ set_variables (const InfStepStart *start, const char *submit_dir)
   inf_step_set_number ("SLURM_JOB_ID", start->id);
   inf_step_set_number ("SLURM_JOBID", start->id);
   set_count_variables ();
+  if (start->n_restarts > 0)
+    inf_step_set_number ("SLURM_RESTART_COUNT",
+                         (unsigned)inf_script_info_get_number ("SLURM_RESTART_COUNT")
+                             + start->n_restarts);
   if (memory_mib > 0)
     inf_step_set_number (options.is_memory_per_cpu ? "SLURM_MEM_PER_CPU" : "SLURM_MEM_PER_NODE",
                          memory_mib);
@@ -205,7 +209,13 @@ prepare (int fd, const InfStepStart *start)
   InfStepFrame text;
 
   put_variables (job_variables);
+  char *n_job_restarts = getenv ("SLURM_RESTART_COUNT");
   put_variables (step_variables);
+  /* A step does not inherit the count of a requeued step that has submitted it. */
+  if (n_job_restarts)
+    setenv ("SLURM_RESTART_COUNT", n_job_restarts, 1);
+  else
+    unsetenv ("SLURM_RESTART_COUNT");
   snprintf (private_dir, sizeof private_dir, INF_STEP_DIR "/step-%u", start->id);
   snprintf (script_path, sizeof script_path, "%s/script", private_dir);
   if (!submit_dir || !inf_step_frame_read (fd, &text))

@@ -8,6 +8,7 @@ typedef struct
 {
   unsigned id;
   unsigned index;
+  unsigned n_restarts; /* after scontrol requeue */
 
   /* These describe the whole submission, if it is an array. */
   unsigned array_id;

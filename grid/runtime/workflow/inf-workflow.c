@@ -119,6 +119,11 @@ end_step (InfQueuedStep *step, const InfStepResult *result)
   const char *lines = result->last_lines;
   InfQueuedState state = choose_end_state (step, result);
 
+  if (step->is_requeued && !step->is_cancelled)
+    {
+      inf_workflow_queue_mark_pending (step);
+      return;
+    }
   step->status = result->status;
   step->signal = result->signal;
   if (step->status == 0 && result->has_timed_out)
@@ -231,6 +236,7 @@ describe_start (const InfQueuedStep *step)
   return (InfStepStart){
     .id = step->job_id,
     .index = step->index,
+    .n_restarts = step->n_restarts,
     .array_id = first_id,
     .n_indices = submission->n_steps,
     .first_index = inf_workflow_queue_get (first_id)->index,
@@ -291,14 +297,17 @@ start_step (InfQueuedStep *step)
 /* An #InfStepCancelFunc. A step that a tool cancels because the job is being stopped stays
  * unfinished, so that the next attempt runs it. */
 static void
-cancel_step (InfQueuedStep *step)
+cancel_step (InfQueuedStep *step, bool requeues)
 {
   if (inf_queued_step_has_ended (step) || is_in_grace)
     return;
   for (unsigned i = FIRST_CONNECTION; i < n_fds; i++)
     if (connections[i].step == step)
       inf_step_frame_write (fds[i].fd, INF_STEP_CANCEL, "", 0);
-  inf_workflow_queue_mark_cancelled (step);
+  if (requeues)
+    step->is_requeued = true;
+  else
+    inf_workflow_queue_mark_cancelled (step);
 }
 
 /* Returns whether one of @entries starts with the first @length bytes of @text. */
@@ -524,7 +533,7 @@ on_command_ended (void)
   if (command_status != 0)
     {
       for (unsigned i = 0; i < totals->n_steps; i++)
-        cancel_step (inf_workflow_queue_get (totals->first_id + i));
+        cancel_step (inf_workflow_queue_get (totals->first_id + i), false);
       return;
     }
   /* A script that only submits must fail with a broken chain, even if that broke very early. */
