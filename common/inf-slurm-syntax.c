@@ -378,3 +378,12 @@ inf_slurm_parse_range (const char *text, unsigned max_indices, uint32_t **ret_in
     return 0;
   return sort_unique (*ret_indices, n_indices);
 }
+
+/* Returns the SLURM_ARRAY_TASK_STEP of a valid @range: its first stride, or 1 if it has none. */
+unsigned
+inf_slurm_find_stride (const char *range)
+{
+  const char *colon = strchr (range, ':');
+
+  return colon ? (unsigned)strtoul (colon + 1, NULL, 10) : 1;
+}

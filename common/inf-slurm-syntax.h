@@ -21,6 +21,7 @@ bool inf_slurm_parse_signal (const char *text, InfSlurmSignal *ret_signal);
 bool inf_slurm_read_export_item (const char **list, char *item);
 unsigned inf_slurm_parse_range (const char *text, unsigned max_indices, uint32_t **ret_indices,
                                 unsigned *ret_max_running);
+unsigned inf_slurm_find_stride (const char *range);
 
 /* These continue a sentence that starts with the invalid value. */
 #define INF_SLURM_TIME_ADVICE "write MINUTES, HH:MM:SS, DAYS-HH:MM:SS, or units as in 1h30m"

@@ -102,7 +102,7 @@ set_array_variables (const InfStepStart *start)
   inf_step_set_number ("SLURM_ARRAY_TASK_COUNT", start->n_indices);
   inf_step_set_number ("SLURM_ARRAY_TASK_MIN", start->first_index);
   inf_step_set_number ("SLURM_ARRAY_TASK_MAX", start->last_index);
-  inf_step_set_number ("SLURM_ARRAY_TASK_STEP", MAX (start->second_index - start->first_index, 1));
+  inf_step_set_number ("SLURM_ARRAY_TASK_STEP", inf_slurm_find_stride (options.array));
 }
 
 /* As in Slurm, only the counts that the step has requested get variables. */

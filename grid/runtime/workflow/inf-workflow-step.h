@@ -14,7 +14,6 @@ typedef struct
   unsigned array_id;
   unsigned n_indices;
   unsigned first_index;
-  unsigned second_index; /* the first again, if there is only one */
   unsigned last_index;
 
   long long left_us;                  /* until the workflow's time limit, or INF_SCRIPT_NEVER */

@@ -231,7 +231,6 @@ describe_start (const InfQueuedStep *step)
   const InfSubmission *submission = step->submission;
   unsigned first_id = submission->id;
   unsigned last_id = first_id + submission->n_steps - 1;
-  unsigned second_id = last_id > first_id ? first_id + 1 : first_id;
 
   return (InfStepStart){
     .id = step->job_id,
@@ -240,7 +239,6 @@ describe_start (const InfQueuedStep *step)
     .array_id = first_id,
     .n_indices = submission->n_steps,
     .first_index = inf_workflow_queue_get (first_id)->index,
-    .second_index = inf_workflow_queue_get (second_id)->index,
     .last_index = inf_workflow_queue_get (last_id)->index,
     .left_us = inf_script_timer_get_left_us (),
   };

@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
+#include "common/inf-slurm-syntax.h"
 #include "grid/lease/inf-lease-times.h"
 #include "grid/lease/inf-lease.h"
 #include "grid/runtime/mpi/inf-launch.h"
@@ -177,8 +178,7 @@ add_array_env (char **env, const InfJob *array)
       n_tasks = range.indices->len;
       first = indices[0];
       last = indices[n_tasks - 1];
-      for (guint i = 1; i < n_tasks; i++)
-        step = i == 1 || indices[i] - indices[i - 1] == step ? indices[i] - indices[i - 1] : 1;
+      step = inf_slurm_find_stride (array->spec->array);
     }
   env = g_environ_setenv (env, "INFINITY_JOB", array->id_text, FALSE);
   env = g_environ_setenv (env, "SLURM_ARRAY_JOB_ID", id, TRUE);
