@@ -43,6 +43,7 @@
  *   tools: KEY...           a Markdown table of the tools that have these keys in assets/tools.ini
  *   causes: all             the table of all causes and notices
  *   slurm: options          the table of the options of sbatch and srun, and lists of the others
+ *   slurm: differences      the reasons of the cases that differ from Slurm on purpose
  */
 
 #define WIDTH 100
@@ -128,6 +129,7 @@ static const InfRecordType *const records[] = {
 static const char *const paths[] = {
   "cli/infinity.1",
   "docs/how-to/from-slurm.md",
+  "docs/reference/slurm.md",
   "docs/reference/commands.md",
   "docs/reference/messages.md",
   "docs/reference/file-rules.md",
@@ -540,6 +542,28 @@ write_slurm_options (GString *out)
   write_slurm_list (out, "Always refused", INF_SLURM_REFUSED, INF_SLURM_REFUSED);
 }
 
+static void
+write_slurm_differences (GString *out, const char *source_dir)
+{
+  static const char prefix[] = ": differs ";
+  g_autofree char *path = g_build_filename (source_dir, "tests/system/slurm/cases.txt", NULL);
+  g_autoptr (GHashTable) written = g_hash_table_new (g_str_hash, g_str_equal);
+  g_autofree char *text = NULL;
+
+  if (!g_file_get_contents (path, &text, NULL, NULL))
+    g_error ("cannot read '%s'", path);
+  g_auto (GStrv) lines = g_strsplit (text, "\n", -1);
+  for (char **line = lines; *line; line++)
+    {
+      if (!g_str_has_prefix (*line, prefix) || g_hash_table_contains (written, *line))
+        continue;
+      g_hash_table_add (written, *line);
+      g_string_append_c (out, '-');
+      append_wrapped (out, *line + strlen (prefix), 2);
+    }
+}
+
+/* @user_data: the source directory */
 static gboolean
 write_region (const GMatchInfo *match, GString *out, gpointer user_data)
 {
@@ -561,6 +585,8 @@ write_region (const GMatchInfo *match, GString *out, gpointer user_data)
     write_tools (out, subject);
   else if (g_str_equal (form, "causes"))
     write_causes (out);
+  else if (g_str_equal (form, "slurm") && g_str_equal (subject, "differences"))
+    write_slurm_differences (out, user_data);
   else if (g_str_equal (form, "slurm"))
     write_slurm_options (out);
   else
@@ -591,7 +617,7 @@ main (int argc, char **argv)
       g_autoptr (GError) error = NULL;
 
       if (g_file_get_contents (path, &old, NULL, &error))
-        text = g_regex_replace_eval (region, old, -1, 0, 0, write_region, NULL, &error);
+        text = g_regex_replace_eval (region, old, -1, 0, 0, write_region, argv[argc - 1], &error);
       if (text && g_str_equal (old, text))
         continue;
       if (text && !is_check && g_file_set_contents (path, text, -1, &error))

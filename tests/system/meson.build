@@ -344,6 +344,10 @@ test('grid-workflow-steps', find_program('test-workflow-steps.py'), args: meson.
   suite: ['lab', 'long', 'fuse'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 test('grid-slurm-options', find_program('test-slurm-options.py'), args: meson.project_build_root(),
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
+foreach place : ['job', 'array', 'step', 'workflow']
+  test('grid-slurm-table-' + place, find_program('slurm/test-slurm-table.py'), args: [meson.project_build_root(), place],
+    suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
+endforeach
 test('grid-cpu-use', find_program('test-cpu-use.py'), args: meson.project_build_root(),
   suite: ['lab', 'long', 'fuse'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 test('grid-terminal', find_program('test-terminal.py'), args: meson.project_build_root(),
