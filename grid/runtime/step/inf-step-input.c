@@ -126,9 +126,12 @@ send_input (int fd, const Source *source)
 
 /* Starts a process for each rank that connects. */
 static _Noreturn void
-serve (int listen_fd, const Source *source)
+serve (int listen_fd, const Source *source, pid_t launcher)
 {
   prctl (PR_SET_PDEATHSIG, SIGKILL);
+  /* The launcher may have exited before prctl() took effect. */
+  if (getppid () != launcher)
+    _exit (EXIT_SUCCESS);
   signal (SIGCHLD, SIG_IGN);
   for (;;)
     {
@@ -200,9 +203,10 @@ inf_step_input_serve (bool is_for_all)
   int listen_fd = inf_step_listen (is_for_all ? "INFINITY_STDIN_ALL" : "INFINITY_STDIN");
   if (listen_fd < 0)
     return false;
+  pid_t launcher = getpid ();
   pid_t pid = fork ();
   if (pid == 0)
-    serve (listen_fd, &source);
+    serve (listen_fd, &source, launcher);
   close (listen_fd);
   if (pid < 0)
     return false;
