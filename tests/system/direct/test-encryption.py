@@ -166,7 +166,7 @@ def only_one_end_encrypts(grid):
 
 
 def damage_ends_the_attempt(grid):
-    for compiler, mode, n_retries in zip(COMPILERS, ("damage", "cut"), (1, 0)):
+    for compiler, mode, n_retries in zip(COMPILERS, ("damage", "cut"), (1, 0), strict=True):
         build(grid, compiler)
         job = submit(grid, f"./ranks {mode}", options=f"--retries {n_retries}")
         printed = " ".join(grid.type(f"! infinity job wait {job} 2>&1; infinity job log {job}").split())
