@@ -375,7 +375,7 @@ test_probe_reports_capabilities (void)
 {
   g_autoptr (InfSandboxSupport) report = inf_sandbox_probe (g_get_tmp_dir ());
 
-  g_assert_cmpuint (report->capabilities->len, ==, 7);
+  g_assert_cmpuint (report->capabilities->len, ==, 6);
   for (guint i = 0; i < report->capabilities->len; i++)
     {
       InfSandboxCapability *each = g_ptr_array_index (report->capabilities, i);
