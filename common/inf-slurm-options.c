@@ -698,10 +698,12 @@ inf_slurm_read_arguments (InfSlurmReader *reader, char **words)
   if (*rest && strcmp (*rest, "--") == 0)
     rest++;
   reader->options.command = rest;
-  /* Slurm's srun splits its arguments at each ":", even among those of the program. */
+  /* Slurm's srun splits its arguments at each ":", even among those of the program. Make ends
+   * them with one for an empty recipe. */
   for (; reader->context == INF_SLURM_IN_SRUN && *rest; rest++)
-    if (strcmp (*rest, ":") == 0)
-      return fail (reader, "several programs with ':' are not supported: start them with mpirun");
+    if (strcmp (*rest, ":") == 0 && rest[1])
+      return fail (reader, "several programs with ':' are not supported: start them with mpirun, "
+                           "or pass a ':' to a program with sh -c");
   return true;
 }
 

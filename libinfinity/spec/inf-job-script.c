@@ -81,6 +81,7 @@ typedef struct
   Use gpu_option;   /* of an srun that requests GPUs */
   Use srun_problem; /* the message with which an srun would fail */
 
+  gboolean has_group;      /* whether a "{" has come, as that of a function */
   guint cpus_per_rank;     /* of a launcher call that names none */
   guint64 step_slots;      /* that the largest call needs */
   gboolean oversubscribes; /* whether a variable may permit oversubscription */
@@ -248,14 +249,15 @@ scan_gpu_request (Scan *scan, const InfShellWord *words, guint n_words)
     note_use (scan, &scan->gpu_option, option, strlen (option));
 }
 
-/* Records why srun would refuse these words. Most scripts would go on without that call. */
+/* Records why srun would refuse these words. Most scripts would go on without that call. After
+ * a "{" or in another script, the call may never run. */
 static void
 scan_srun_problem (Scan *scan, const InfShellWord *words, guint n_words)
 {
   g_autofree char **args = g_new0 (char *, n_words);
   InfSlurmReader reader = { .context = INF_SLURM_IN_SRUN, .skips_expansions = true };
 
-  if (words[0].is_conditional)
+  if (words[0].is_conditional || scan->has_group || scan->depth > 1)
     return;
   for (guint i = 1; i < n_words; i++)
     args[i - 1] = words[i].text;
@@ -464,8 +466,11 @@ scan_command (const InfShellWord *words, guint n_words, gpointer user_data)
   guint name_index = find_name (words, n_words);
 
   for (guint i = 0; i < n_words; i++)
-    if (is_assignment (words[i].text))
-      scan_variable (scan, words[i].text);
+    {
+      scan->has_group |= g_str_equal (words[i].source, "{");
+      if (is_assignment (words[i].text))
+        scan_variable (scan, words[i].text);
+    }
   if (name_index == n_words)
     return;
 

@@ -139,6 +139,8 @@ test_syntax (void)
     { "srun -n 1 a : -n 1 b", "", "*calls srun, which would fail: several programs*" },
     { "srun -c$C -m $M --$X -t 1 a; srun $A -t 1; srun a -t 1; if b; then srun -t 1 a; fi", "",
       "*batch: <true>}" },
+    { "srun sh -c :; debug() { srun -t 1 a; }", "", "*batch: <true>}" },
+    { "[ -n \"$A\" ] && { echo; srun -t 1 a; }", "", "*batch: <true>}" },
     { "srun --gpus=1 a", "'ignore-gpus': <true>", "*batch: <true>*" },
     { "srun --gpus=$N a; srun -G0 a --gpus=1; if b; then srun -G1 a; fi", "", "*batch: <true>}" },
     { "#SBATCH --signal=R:USR1@60\n#SBATCH --signal=RB:USR1 --signal=br:10", "",
