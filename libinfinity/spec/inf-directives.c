@@ -341,6 +341,8 @@ merge (InfScriptRequest *request, InfJobSpec *spec, GError **error)
     return FALSE;
   if (!had_slots)
     spec->ranks_per_node = request->ranks_per_node;
+  else if (request->ranks_per_node > 0 && spec->has_slots && !spec->all_slots)
+    spec->ranks_per_node = spec->slots / MAX (spec->cpus_per_rank, 1);
   apply_cpus_per_gpu (request, spec, had_slots);
   apply_memory_per_gpu (request, spec);
   inf_project_folder_apply (spec, TRUE);
