@@ -177,6 +177,9 @@ handle_events (int timeout_ms)
   fds[TIMER].fd = inf_script_timer_get_fd ();
   if (poll (fds, N_FDS, inf_script_timer_shorten_timeout (timeout_ms)) < 0)
     return;
+  /* Output may have come between the checks of the two pipes, and before the errors. */
+  if (fds[ERRORS].revents && !fds[OUTPUT].revents)
+    poll (&fds[OUTPUT], 1, 0);
   if (fds[OUTPUT].revents)
     copy_output (&fds[OUTPUT], STDOUT_FILENO, runner.output_file);
   if (fds[ERRORS].revents)
