@@ -748,7 +748,7 @@ print_rows (const Query *query)
 static bool
 print_table (Query *query)
 {
-  /* Scripts wait for a step with "while squeue -j ID". Slurm's fails only for a single id. */
+  /* Slurm's squeue fails only for a single id. */
   if (query->command == SQUEUE && query->n_ids == 1 && query->n_unknown_ids == 1)
     {
       fputs ("Invalid job id specified", query->out);
