@@ -136,12 +136,14 @@ def check_morning(grid, names, rows, total="total"):
 
 
 def running_work_continues(grid):
-    """The array has delivered some rows before its submitter goes."""
+    """The array has delivered some rows before its submitter goes, the last from a batch that continues."""
     grid.type(f"infinity host set --standby {STANDBY}")
     names = [*submit_held(grid, "busy", [1, 2]), submit_held_array(grid, "sweep", 101, 124)]
     submit_total(grid, "total", "busy-*,sweep-1")
-    poll(lambda: grid.release([task for task in grid.held(*HOSTS) if task.index > 100][:2]) or
-         len(grid.read("rows").split()) >= 4, lambda: grid.read("rows"))
+    for n_rows in numbers(1, 5):
+        await_value(lambda: any(task.index > 100 for task in grid.held(*HOSTS)), True)
+        grid.release([task for task in grid.held(*HOSTS) if task.index > 100][:1])
+        await_value(lambda: len(grid.read("rows").split()), n_rows)
     switch_off(grid)
     release_until(grid, "total-1")
     wake_to_paused_hosts(grid)

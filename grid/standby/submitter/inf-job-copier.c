@@ -103,10 +103,11 @@ copier_free (gpointer data)
   inf_job_context_unref (self->context);
 }
 
+/* The drafts of its dependents have the outputs that it has committed, so it must say which. */
 static guint64
 get_full_stamp (const InfSurveyedJob *job)
 {
-  return job->stamp.full + job->has_dependents;
+  return job->stamp.full + (job->has_dependents ? job->progress_stamp : 0);
 }
 
 /* Returns whether the last copy of @job needs no successor. */

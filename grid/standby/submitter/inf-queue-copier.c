@@ -302,13 +302,21 @@ on_assembled (GObject *source, GAsyncResult *result, gpointer user_data)
   g_task_return_boolean (task, TRUE);
 }
 
-/* An array's copy must describe the same committed tasks as the drafts of its dependents. */
-static bool
-is_accepting (InfQueueCopier *self, const InfSurveyedJob *job)
+/* An array's copy must describe the same committed tasks as the drafts of its dependents. So no
+ * pass may start while this is true, and no commit starts while a pass `is_reading`. */
+bool
+inf_queue_copier_awaits_commit (InfQueueCopier *self)
 {
-  InfArray *array = job->has_dependents ? inf_job_queue_lookup_array (self->queue, job->job) : NULL;
+  for (guint i = 0; i < self->survey->jobs->len; i++)
+    {
+      const InfSurveyedJob *job = self->survey->jobs->pdata[i];
+      InfArray *array
+          = job->has_dependents ? inf_job_queue_lookup_array (self->queue, job->job) : NULL;
 
-  return array && inf_array_is_accepting (array);
+      if (array && inf_array_is_accepting (array))
+        return true;
+    }
+  return false;
 }
 
 static void copy_next (GTask *task);
@@ -331,17 +339,9 @@ copy_next (GTask *task)
     {
       InfSurveyedJob *job = g_array_index (pass->items, Item, pass->next).job;
 
-      if (inf_job_copier_is_current (job) || job->is_changing || job->is_ending)
-        {
-          pass->next++;
-          continue;
-        }
-      if (is_accepting (self, job))
-        {
-          g_timeout_add_once (50, (GSourceOnceFunc)copy_next, task);
-          return;
-        }
       pass->next++;
+      if (inf_job_copier_is_current (job) || job->is_changing || job->is_ending)
+        continue;
       inf_job_copier_run_async (self->queue, self->survey, job, &self->standby, self->known_files,
                                 on_job_copied, task);
       return;

@@ -39,6 +39,7 @@ struct _InfQueueCopier
 
 InfQueueCopier *inf_queue_copier_new (InfJobQueue *queue);
 void inf_queue_copier_forget (InfQueueCopier *self);
+bool inf_queue_copier_awaits_commit (InfQueueCopier *self);
 void inf_queue_copier_run_async (InfQueueCopier *self, const InfPeerId *standby,
                                  guint64 quota_bytes, GCancellable *cancellable,
                                  GAsyncReadyCallback callback, gpointer user_data);

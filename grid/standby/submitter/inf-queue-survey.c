@@ -329,7 +329,8 @@ survey_dependencies (InfQueueSurvey *self, InfSurveyedJob *surveyed, const InfSu
       surveyed->is_changing |= earlier->is_ending || earlier->is_changing;
       surveyed->progress_stamp = mix (surveyed->progress_stamp, earlier->progress_stamp);
       surveyed->stamp.essential = mix_id (surveyed->stamp.essential, earlier->job->id);
-      surveyed->stamp.full = mix (surveyed->stamp.full, earlier->stamp.full);
+      surveyed->stamp.full
+          = mix (mix (surveyed->stamp.full, earlier->stamp.full), earlier->progress_stamp);
     }
   surveyed->is_changing |= !is_waiting;
   surveyed->stamp.essential = mix (surveyed->stamp.essential, self->folders->n_edits);

@@ -651,7 +651,7 @@ serve_standby (InfStandbyClient *self)
       inf_prepayment_pay_async (self->prepayment, &self->contact->id, survey->cost_ucredits,
                                 begin_step (self), on_paid, self);
     }
-  else if (is_outdated && !awaits_release (self))
+  else if (is_outdated && !awaits_release (self) && !inf_queue_copier_awaits_commit (self->copier))
     inf_queue_copier_run_async (self->copier, &self->contact->id, status->quota_bytes,
                                 begin_step (self), on_copied, self);
 }
