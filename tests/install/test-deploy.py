@@ -574,7 +574,8 @@ def new_system_image(lab):
     on_yew("rm yew-11111111/membership")
 
     # A job creates a grid by itself, which must neither hide the advice nor be lost.
-    job = on_yew("cd; infinity submit -q sleep 1h").strip()
+    # In an unprivileged lab, yew's /usr and /etc have different owners, so /etc is no system software.
+    job = on_yew("cd; infinity submit -q --no-software sleep 1h").strip()
     command = re.search("'(ssh .*?)'", lab.deploy("yew", status=1)["yew"])[1]
     expect(command, "ssh yew .local/bin/infinity daemon adopt yew-00000000")
     assert "active jobs" in lab.type(f"! {command} 2>&1")
