@@ -94,6 +94,7 @@ extern const InfCommand inf_commands_host[];
 extern const InfCommand inf_commands_sharing[];
 extern const InfCommand inf_commands_cache[];
 extern const InfCommand inf_commands_run[];
+extern const InfCommand inf_commands_slurm[];
 extern const InfCommand inf_commands_jobs[];
 extern const InfCommand inf_commands_results[];
 extern const InfCommand inf_commands_places[];

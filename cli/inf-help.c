@@ -30,6 +30,7 @@ static const struct
 } overview[] = {
   { "run", .heading = "Run programs" },
   { "submit" },
+  { "slurm" },
   { "jobs" },
   { "job", "Inspect, wait for, cancel or remove a job" },
   { "results" },

@@ -520,12 +520,15 @@ const InfSlurmOption inf_slurm_options[] = {
             "and not only the inputs" },
   { { "no-requeue", 0, FLAG },           { YES,     IGNORED, REFUSED }, parse_no_requeue,
     .note = "the job fails with its host" },
-  { { "wrap", 0, VALUE },                { REFUSED, YES,     REFUSED }, parse_wrap },
+  { { "wrap", 0, VALUE },                { REFUSED, YES,     REFUSED }, parse_wrap,
+    .controls_sbatch = true },
   { { "wait", 'W', FLAG },               { REFUSED, YES,     ABSENT },  parse_wait,
-    .advice = "remove it, and wait for the job after submitting it" },
+    .controls_sbatch = true, .advice = "remove it, and wait for the job after submitting it" },
   { { "wait", 'W', VALUE },              { ABSENT,  ABSENT,  IGNORED } },
-  { { "parsable", 0, FLAG },             { IGNORED, YES,     REFUSED }, parse_parsable },
-  { { "quiet", 'Q', FLAG },              { IGNORED, YES,     IGNORED }, parse_quiet },
+  { { "parsable", 0, FLAG },             { IGNORED, YES,     REFUSED }, parse_parsable,
+    .controls_sbatch = true },
+  { { "quiet", 'Q', FLAG },              { IGNORED, YES,     IGNORED }, parse_quiet,
+    .controls_sbatch = true },
   { { "label", 'l', FLAG },              { IGNORED, IGNORED, YES },     parse_label },
   { { "unbuffered", 'u', FLAG },         { IGNORED, IGNORED, YES },     parse_unbuffered },
   { { "kill-on-bad-exit", 'K', OPTIONAL },
@@ -644,6 +647,8 @@ apply_option (InfSlurmReader *reader, const InfSlurmWords *words, InfSlurmWordRe
   const InfSlurmOption *option = (const InfSlurmOption *)words->option;
   InfSlurmSupport support = option->support[reader->context];
   const char *name = option->spelling.name;
+  if (reader->is_sbatch && option->controls_sbatch)
+    support = INF_SLURM_SUPPORTED;
   if (support == INF_SLURM_REFUSED)
     return fail (reader, "--%s is not supported: %s", name,
                  option->advice ? option->advice : "remove it if the job doesn't need it");

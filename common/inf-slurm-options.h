@@ -10,6 +10,10 @@
 /* What sbatch prints outside a workflow. The submitter recognizes it. */
 #define INF_SLURM_NEEDS_WORKFLOW_TEXT "sbatch works only in a workflow"
 
+/* The script that --wrap makes of a command, and what sbatch prints. */
+#define INF_SLURM_WRAP_FORMAT "#!/bin/sh\n%s\n"
+#define INF_SLURM_SUBMITTED_FORMAT "Submitted batch job %s\n"
+
 #define INF_SLURM_MAX_COUNT 1000000
 #define INF_SLURM_MAX_IGNORED 32
 
@@ -90,11 +94,12 @@ typedef struct
 
 typedef struct _InfSlurmOption InfSlurmOption;
 
-/* The caller sets @context, and may set @skips_expansions and defaults in @options. */
+/* The caller sets @context, and may set the two flags and defaults in @options. */
 typedef struct
 {
   InfSlurmContext context;
   bool skips_expansions; /* the words are a script's, so those with "$" are not known yet */
+  bool is_sbatch;        /* sbatch submits the job, so the options for that command work */
   InfSlurmOptions options;
   const char *ignored[INF_SLURM_MAX_IGNORED]; /* the names of the first ignored options */
   unsigned n_ignored;
@@ -109,9 +114,10 @@ struct _InfSlurmOption
   InfSlurmSupport support[INF_SLURM_N_CONTEXTS];
   /* Stores the value where the option is supported. @value is NULL if there is none. */
   bool (*parse) (InfSlurmReader *reader, const char *value);
-  const char *advice; /* what to do where it is refused, other than removing it */
-  const char *note;   /* for the manual, in Markdown. Without one, an option shares the row
-                       * of the previous one there, if it has the same support */
+  bool controls_sbatch; /* it says what the command does, and not what the job gets */
+  const char *advice;   /* what to do where it is refused, other than removing it */
+  const char *note;     /* for the manual, in Markdown. Without one, an option shares the row
+                         * of the previous one there, if it has the same support */
 };
 
 /* The last row has no name. */

@@ -1,5 +1,4 @@
 #include "cli/inf-command.h"
-#include "cli/inf-copy-call.h"
 #include "cli/inf-daemon-connection.h"
 #include "cli/inf-help.h"
 #include "cli/inf-list.h"
@@ -10,22 +9,17 @@
 #include "cli/job/inf-dry-run.h"
 #include "cli/job/inf-input-options.h"
 #include "cli/job/inf-outcome.h"
-#include "cli/job/inf-question.h"
 #include "cli/job/inf-remedy-hint.h"
 #include "cli/job/inf-report.h"
 #include "cli/job/inf-request.h"
+#include "cli/job/inf-submission.h"
 #include "cli/job/inf-watch.h"
 #include "common/inf-base32.h"
 #include "common/inf-error.h"
-#include "common/inf-quantity.h"
 #include "libinfinity/client/inf-client.h"
-#include "libinfinity/spec/inf-arguments.h"
 #include "libinfinity/spec/inf-builtin.h"
 #include "libinfinity/spec/inf-job-file.h"
-#include "libinfinity/spec/inf-job-folder.h"
-#include "libinfinity/spec/inf-job-script.h"
 #include "libinfinity/spec/inf-job-spec.h"
-#include "libinfinity/spec/inf-project-folder.h"
 #include "libinfinity/views/inf-peer-view.h"
 
 #include <stdlib.h>
@@ -68,23 +62,12 @@ hint_at_file (const char *program)
                           program, program);
 }
 
-static gboolean
-refuse_job_script (const InfJobSpec *spec, GError **error)
-{
-  g_autoptr (GError) refusal = NULL;
-
-  if (inf_job_script_check_job (spec, ".", &refusal))
-    return TRUE;
-  g_set_error_literal (error, INF_EXIT_ERROR, INF_EXIT_NOT_EXECUTABLE, refusal->message);
-  return FALSE;
-}
-
 /* Builds the job specification for a program that is not a built-in task. */
 static InfJobSpec *
 build_program_spec (char **arguments, GError **error)
 {
   g_autoptr (InfJobSpec) spec = inf_job_request_build (&inf_job_options, NULL, arguments, error);
-  if (!spec || !refuse_job_script (spec, error))
+  if (!spec || !inf_submission_check_script (spec, error))
     return NULL;
   if (!strchr (arguments[0], '/') && !spec->is_script)
     hint_at_file (arguments[0]);
@@ -110,7 +93,7 @@ build_file_spec (char **arguments, InfBuiltin **ret_builtin, GError **error)
       && !find_builtin (spec->program, ret_builtin, error))
     return NULL;
   if (!inf_job_request_override (&inf_job_options, spec, *ret_builtin != NULL, error)
-      || !refuse_job_script (spec, error))
+      || !inf_submission_check_script (spec, error))
     return NULL;
   /* The command line does not show this. That of a job script is reported later. */
   g_autofree char *domains = spec->internet ? inf_text_make_safe (spec->internet) : NULL;
@@ -224,143 +207,6 @@ check_submit_input (const InfBuiltin *builtin, const InfJobSpec *spec, GError **
   return check_unread_input (inf_job_spec_is_array (spec) ? ARRAY_INPUT_REASON : reason, error);
 }
 
-/* Asks for confirmation if the balance does not cover the time limit. An endless loop on an
- * expensive host could empty the account in seconds. */
-static gboolean
-confirm_low_balance (const InfJobSpec *spec, const InfPlanView *plan, GError **error)
-{
-  gboolean has_max_price = inf_record_options_get (&inf_job_options.fields, "max-price") != NULL;
-  /* A workflow's long default is no reason to stop a user whose credits suffice for other jobs. */
-  gboolean covers_usual_limit
-      = !spec->has_time_limit && plan->funded_us >= (gint64)INF_JOB_SPEC_DEFAULT_TIME_US;
-  gboolean needs_answer = !has_max_price && !covers_usual_limit;
-
-  if (!plan->is_underfunded)
-    return TRUE;
-  g_autofree char *last = inf_quantity_format_duration (plan->funded_us);
-  if (needs_answer && !inf_list_options.is_quiet)
-    inf_job_report_dry_run (plan, NULL);
-  if (needs_answer || !inf_list_options.is_quiet)
-    inf_terminal_message ("Your credits %s only %s, which is less than the time limit.",
-                          plan->is_busy ? "may cover" : "cover", last);
-  if (!needs_answer || inf_terminal_confirm ("Run the job anyway?"))
-    return TRUE;
-  return inf_error_set (error, INF_ERROR_NO_CREDITS,
-                        "the job could use up all your credits; set a shorter --time-limit, or set "
-                        "--max-price to accept the risk");
-}
-
-/* Refuses a task's unsuitable input, and warns about its large result. */
-static gboolean
-check_inputs (const InfPlanView *plan, GError **error)
-{
-  g_autofree char *result_size = inf_quantity_format_size (plan->large_result_bytes);
-
-  if (inf_cause_is (plan->cause, INF_CAUSE_UNSUITABLE_INPUT))
-    return inf_error_set (error, INF_ERROR_INVALID, "%s", plan->reason);
-  if (plan->large_result_bytes > 0)
-    inf_terminal_message ("Warning: the result will need about %s of disk space.", result_size);
-  return TRUE;
-}
-
-/* An array's plan describes one task. If that runs for free, as on this node, the rate that matters
- * is that of the next host. */
-static void
-find_paid_rate (InfDBusJobs1 *jobs, const InfJobSpec *spec, InfPlanView *plan)
-{
-  g_autoptr (GStrvBuilder) excluded = g_strv_builder_new ();
-  g_autoptr (GVariant) reply = NULL;
-  InfJobSpec elsewhere = *spec;
-
-  g_strv_builder_addv (excluded, (const char **)spec->excluded);
-  for (guint i = 0; i < plan->hosts->len; i++)
-    g_strv_builder_add (excluded, ((InfPlanHostView *)plan->hosts->pdata[i])->name);
-  elsewhere.excluded = g_strv_builder_end (excluded);
-  if (inf_dbus_jobs1_call_plan_sync (jobs, inf_job_spec_to_dictionary (&elsewhere), &reply, NULL,
-                                     NULL))
-    g_variant_lookup (reply, "price", "t", &plan->price);
-  g_strfreev (elsewhere.excluded);
-}
-
-/* Only Preview reads an image, whose architecture limits the hosts. */
-static InfPlanView *
-fetch_plan (const InfJobSpec *spec, GError **error)
-{
-  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
-  g_autoptr (InfPreviewView) preview = NULL;
-  g_autoptr (GVariant) plan = NULL;
-
-  if (!jobs)
-    return NULL;
-  if (spec->image)
-    {
-      preview = inf_job_preview_fetch (spec, error);
-      if (!preview)
-        return NULL;
-    }
-  if (preview)
-    return inf_record_copy (&inf_plan_view_type, &preview->plan);
-  if (!inf_dbus_jobs1_call_plan_sync (jobs, inf_job_spec_to_dictionary (spec), &plan, NULL, error))
-    return NULL;
-  InfPlanView *view = inf_record_from_variant (&inf_plan_view_type, plan, error);
-  if (view && view->is_possible && view->n_tasks > 0 && view->price == 0 && view->worst_case > 0)
-    find_paid_rate (jobs, spec, view);
-  return view;
-}
-
-static gboolean
-lacks_cores (const InfCause *cause)
-{
-  for (; cause; cause = cause->then)
-    if (inf_cause_is (cause, INF_CAUSE_TOO_MANY_RANKS)
-        || inf_cause_is (cause, INF_CAUSE_EXCESS_CORES))
-      return TRUE;
-  return FALSE;
-}
-
-/* Returns the job's plan. Fails if the job can never fit and may not wait for more hosts. Sets
- * the maximum cost of @spec, so that the planned one binds even if prices change meanwhile. */
-static InfPlanView *
-check_plan (InfJobSpec *spec, GError **error)
-{
-  g_autoptr (InfPlanView) plan = fetch_plan (spec, error);
-
-  if (!plan || !check_inputs (plan, error))
-    return NULL;
-  /* With whole hosts, only the plan shows that the job is too small for its script. */
-  if (!plan->is_possible && inf_cause_is (plan->cause, INF_CAUSE_TOO_MANY_RANKS)
-      && plan->cause->requested > inf_job_spec_count_ranks (spec) * MAX (spec->cpus_per_rank, 1)
-      && spec->step_slots > plan->cause->found && spec->is_exclusive)
-    {
-      inf_error_set (error, INF_ERROR_INVALID,
-                     "the script calls srun or mpirun with tasks for %u slots, but the job's hosts "
-                     "have at most %u; raise --nodes, or lower the -n of that call",
-                     spec->step_slots, (guint)plan->cause->found);
-      return NULL;
-    }
-  if (spec->gpus > 0 && lacks_cores (plan->cause))
-    inf_terminal_message ("A job with GPUs runs on one host, so only that host's cores count.");
-  /* Hosts come and go, but a grid without cards is unlikely to get one while the job waits. */
-  gboolean may_wait
-      = spec->wait_for_hosts && !spec->no_wait && !inf_cause_is (plan->cause, INF_CAUSE_NO_GPUS);
-  if (!plan->is_possible && !may_wait)
-    {
-      g_autofree char *reason = inf_job_report_explain_plan (plan);
-      g_autofree char *hint = inf_remedy_hint_for_cause (plan->cause, NULL);
-
-      inf_error_set (error, INF_ERROR_NO_HOSTS, "%s%s", reason, hint);
-      return NULL;
-    }
-  if (spec->is_attached && !confirm_low_balance (spec, plan, error))
-    return NULL;
-  /* The maximum cost is for this limit, although the hosts may allow another by now. */
-  if (spec->is_workflow && !spec->has_time_limit)
-    inf_job_spec_set_time_limit (spec, plan->time_limit_us);
-  spec->has_max_cost = !plan->lists_tasks_later;
-  spec->max_cost_ucredits = spec->has_max_cost ? plan->worst_case : 0;
-  return g_steal_pointer (&plan);
-}
-
 /* Only infinityd can look into an image. This command has checked the job's other files, so a file
  * that infinityd did not find is the program. */
 static int
@@ -378,9 +224,10 @@ fail_submission (const InfJobSpec *spec, GError **error)
 static int
 run_dry (const InfJobSpec *spec, GError **error)
 {
-  g_autoptr (InfPlanView) plan = fetch_plan (spec, error);
+  g_autoptr (InfPlanView) plan = inf_submission_fetch_plan (spec, error);
 
-  return plan && check_inputs (plan, error) && inf_job_preview_print (spec, plan, error)
+  return plan && inf_submission_check_inputs (plan, error)
+                 && inf_job_preview_print (spec, plan, error)
              ? INF_EXIT_SUCCESS
              : fail_submission (spec, error);
 }
@@ -428,77 +275,6 @@ count_columns (int fd)
   return isatty (fd) ? (guint)inf_terminal_get_width (fd) ?: INF_JOB_SPEC_DEFAULT_COLUMNS : 0;
 }
 
-/* Returns: whether an argument is the relative name of a local file, but not of an input */
-static gboolean
-names_unsent_file (const InfJobSpec *spec)
-{
-  for (guint i = 0; i <= spec->commands->len; i++)
-    for (char **arg = inf_job_spec_get_args (spec, i); *arg; arg++)
-      {
-        g_auto (GStrv) values = inf_argument_list_values (*arg);
-
-        for (char **value = values; *value; value++)
-          {
-            g_autofree char *input = inf_job_spec_find_local_path (spec, NULL, *value);
-
-            if (!input && **value != '/' && g_file_test (*value, G_FILE_TEST_EXISTS))
-              return TRUE;
-          }
-      }
-  return FALSE;
-}
-
-static void
-print_unsent_variables (const InfJobSpec *spec)
-{
-  g_auto (GStrv) env = g_get_environ ();
-  g_auto (GStrv) names = inf_job_script_list_unsent_variables (spec, env);
-
-  inf_job_report_unsent_variables (names);
-}
-
-/* Warns if the job won't have the working directory, or a variable that its script uses. @spec is
- * not a built-in task. */
-static void
-path_warnings_print (const InfJobSpec *spec)
-{
-  /* infinityd cannot report such files as skipped, and a program may ignore their absence. */
-  gboolean lacks_files = !spec->working_dir && names_unsent_file (spec);
-
-  if (!spec->working_dir && (lacks_files || !inf_list_options.is_quiet))
-    inf_terminal_message ("The job starts in " INF_JOB_FOLDER_DEFAULT_DIR ", because the working "
-                          "directory is a system directory or has an unprintable name.");
-  if (lacks_files)
-    inf_terminal_message (
-        "Warning: the command names files here, which are sent only with --input.");
-  if (inf_project_folder_sends_history (spec))
-    inf_terminal_message ("Warning: .git sends the project's whole history to the hosts.");
-  /* A directive can request this, so the command line may not show it. */
-  g_autofree char *domains = spec->internet ? inf_text_make_safe (spec->internet) : NULL;
-  if (spec->is_script && domains && !inf_list_options.is_quiet)
-    inf_terminal_message ("The job script requests internet access to %s.", domains);
-  if (spec->is_script || spec->is_workflow)
-    print_unsent_variables (spec);
-}
-
-/* Asks for the approval whose lack has caused @error, and counts the files of @plan again.
- * Returns: whether to submit the job again */
-static gboolean
-approve (const InfJobSpec *spec, InfPlanView *plan, GError **error)
-{
-  if (!inf_job_question_resolve (spec, error))
-    return FALSE;
-  g_autoptr (InfPlanView) current = fetch_plan (spec, error);
-  if (!current)
-    return FALSE;
-  plan->n_input_files = current->n_input_files;
-  plan->has_outside_inputs = current->has_outside_inputs;
-  plan->n_left_out = current->n_left_out;
-  plan->input_bytes = current->input_bytes;
-  plan->sends_no_files = current->sends_no_files;
-  return TRUE;
-}
-
 static int
 run_run (char **arguments, GError **error)
 {
@@ -516,13 +292,13 @@ run_run (char **arguments, GError **error)
   spec->stdout_columns = count_columns (inf_list_options.is_json ? STDERR_FILENO : STDOUT_FILENO);
   spec->stderr_columns = count_columns (STDERR_FILENO);
   if (!builtin)
-    path_warnings_print (spec);
+    inf_submission_print_warnings (spec);
   if (inf_job_options.is_dry_run)
     return run_dry (spec, error);
   if ((!reads_input && !check_unread_input (ARRAY_INPUT_REASON, error))
       || (builtin && !connect_builtin_input (builtin, spec, &reads_input, error)))
     return fail_submission (spec, error);
-  plan = check_plan (spec, error);
+  plan = inf_submission_check_plan (spec, error);
   if (!plan)
     return fail_submission (spec, error);
   while (TRUE)
@@ -536,7 +312,7 @@ run_run (char **arguments, GError **error)
       /* They would take the user's answer and Ctrl+C. */
       g_clear_pointer (&watch, inf_job_watch_free);
       g_clear_pointer (&input, inf_run_input_free);
-      if (!approve (spec, plan, error))
+      if (!inf_submission_approve (spec, plan, error))
         return fail_submission (spec, error);
     }
   job = inf_job_watch_wait (watch, error);
@@ -617,24 +393,20 @@ run_submit (char **arguments, GError **error)
   if (!spec || !inf_daemon_connection_open (error))
     return INF_EXIT_FAILURE;
   if (!builtin)
-    path_warnings_print (spec);
+    inf_submission_print_warnings (spec);
   if (inf_job_options.is_dry_run)
     return run_dry (spec, error);
   jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
   if (!jobs || !check_submit_input (builtin, spec, error))
     return fail_submission (spec, error);
-  plan = check_plan (spec, error);
+  plan = inf_submission_check_plan (spec, error);
   if (!plan)
     return fail_submission (spec, error);
-  g_autoptr (GVariant) reply = NULL;
-  do
-    reply = inf_copy_call (
-        jobs, "Submit", g_variant_new ("(@a{sv}s)", inf_job_spec_to_dictionary (spec), INF_COPY_ID),
-        !inf_list_options.is_quiet, error);
-  while (!reply && approve (spec, plan, error));
-  if (!reply)
+  id = inf_submission_send (spec, error);
+  while (!id && inf_submission_approve (spec, plan, error))
+    id = inf_submission_send (spec, error);
+  if (!id)
     return fail_submission (spec, error);
-  g_variant_get_child (reply, 0, "s", &id);
   if (spec->no_wait && !await_hosts (jobs, id, error))
     return INF_EXIT_FAILURE;
   plan->is_busy &= !spec->no_wait;

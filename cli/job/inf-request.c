@@ -6,6 +6,7 @@
 #include "cli/job/inf-local-path.h"
 #include "cli/job/inf-software-request.h"
 #include "common/inf-error.h"
+#include "common/inf-slurm-variables.h"
 #include "libinfinity/spec/inf-activation.h"
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "libinfinity/spec/inf-job-folder.h"
@@ -132,25 +133,88 @@ find_script (const InfJobSpec *spec)
              : NULL;
 }
 
-static gboolean
-apply_script (InfJobSpec *spec, const char *working_dir, GError **error)
+/* Returns: (transfer full) (nullable): the options that the user's SBATCH_* variables stand for */
+char **
+inf_job_request_read_variables (bool is_sbatch, GError **error)
 {
-  g_autofree char *path = find_script (spec);
+  g_auto (GStrv) env = g_get_environ ();
+  InfSlurmReader reader = { .context = INF_SLURM_IN_JOB, .is_sbatch = is_sbatch };
+  g_autofree char **words = inf_slurm_variables_read (&reader, env);
+
+  if (!words)
+    {
+      g_autofree char *problem = g_utf8_make_valid (reader.problem, -1);
+
+      inf_error_set (error, INF_ERROR_INVALID, "%s", problem);
+      return NULL;
+    }
+  for (char **word = words; *word; word++)
+    if (!g_utf8_validate (*word, -1, NULL))
+      {
+        inf_error_set (error, INF_ERROR_INVALID, "an SBATCH_* variable is not valid UTF-8");
+        return NULL;
+      }
+  return g_strdupv (words);
+}
+
+/* In a workflow, the SBATCH_* variables are meant for the steps. */
+static void
+pass_sbatch_variables (InfJobSpec *spec)
+{
+  g_auto (GStrv) names = g_listenv ();
+
+  for (char **name = names; *name; name++)
+    {
+      const char *value = g_getenv (*name);
+
+      if (!inf_slurm_variable_is_read (*name) || g_environ_getenv (spec->env, *name)
+          || !g_utf8_validate (value, -1, NULL))
+        continue;
+      spec->env = g_environ_setenv (spec->env, *name, value, TRUE);
+      inf_job_spec_mark_script_variable (spec, *name);
+    }
+}
+
+/* Makes the script at @path the job's program. @call: (nullable) */
+static gboolean
+read_script (InfJobSpec *spec, const char *path, InfSbatchCall *call, const char *working_dir,
+             GError **error)
+{
   g_autoptr (GPtrArray) notices = inf_record_list_new ();
 
-  if (!path)
-    return TRUE;
-  inf_set_string (&spec->program, g_steal_pointer (&path));
+  inf_set_string (&spec->program, g_strdup (path));
   spec->has_kind = TRUE;
   set_working_dir (spec, working_dir);
   /* It may be a directory that the job cannot start in. */
   inf_set_string (&spec->working_dir, g_strdup (working_dir));
-  if (!inf_job_script_apply (spec, spec->program, notices, error))
+  spec->sbatch_call = call;
+  gboolean is_applied = inf_job_script_apply (spec, spec->program, notices, error);
+  spec->sbatch_call = NULL;
+  if (!is_applied)
     return FALSE;
   g_autofree char *text
       = inf_notices_explain (notices, INF_TOPIC_SUBMISSION, INF_CAUSE_STYLE_TERMINAL);
-  if (*text)
+  if (*text && !(call && call->is_quiet))
     inf_terminal_message ("%s", text);
+  return TRUE;
+}
+
+static gboolean
+apply_script (InfJobSpec *spec, const char *working_dir, GError **error)
+{
+  g_autofree char *path = find_script (spec);
+
+  if (path && !spec->is_workflow)
+    {
+      g_auto (GStrv) words = inf_job_request_read_variables (false, error);
+
+      if (!words || !read_script (spec, path, &(InfSbatchCall){ words }, working_dir, error))
+        return FALSE;
+    }
+  else if (path && !read_script (spec, path, NULL, working_dir, error))
+    return FALSE;
+  if (spec->is_workflow)
+    pass_sbatch_variables (spec);
   return TRUE;
 }
 
@@ -288,5 +352,32 @@ inf_job_request_build (const InfJobOptions *options, const InfBuiltin *builtin, 
       spec->kind = INF_PROGRAM_OWN;
       spec->has_kind = TRUE;
     }
+  return g_steal_pointer (&spec);
+}
+
+/**
+ * inf_job_request_build_for_sbatch:
+ * @path: the absolute path of a script, which needs no directives to count as a job script
+ * @args: (array zero-terminated=1): its arguments
+ *
+ * Like inf_job_request_build(), but the only options are those of @call.
+ */
+InfJobSpec *
+inf_job_request_build_for_sbatch (InfSbatchCall *call, const char *path, char **args,
+                                  GError **error)
+{
+  g_autoptr (InfJobSpec) spec = inf_record_new (&inf_job_spec_type);
+  g_autofree char *working_dir = inf_local_path_dup_current_dir ();
+
+  inf_set_strv (&spec->args, g_strdupv (args));
+  spec->wait_for_hosts = TRUE;
+  if (!inf_local_path_check_encoding (working_dir, error)
+      || !inf_local_path_check_encoding (path, error)
+      || !read_script (spec, path, call, working_dir, error)
+      || !inf_software_request_complete (spec, FALSE, error)
+      || (spec->to && !inf_local_path_check_destination (spec->to, error)))
+    return NULL;
+  set_working_dir (spec, working_dir);
+  inf_array_complete_args (spec);
   return g_steal_pointer (&spec);
 }

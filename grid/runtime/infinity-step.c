@@ -352,7 +352,7 @@ run_queue_command (const char *name, int argc, char **argv)
 {
   if (argc == 2 && inf_step_is_listed ("-V,--version", argv[1], strlen (argv[1])))
     {
-      puts ("slurm 24.05.0");
+      puts (INF_SLURM_VERSION_TEXT);
       return EXIT_SUCCESS;
     }
   if (strcmp (name, "sbatch") == 0)

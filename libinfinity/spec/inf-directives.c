@@ -1,6 +1,7 @@
 #include "libinfinity/spec/inf-directives.h"
 
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 #include "common/inf-slurm-words.h"
 #include "libinfinity/spec/inf-infinity-directives.h"
 #include "libinfinity/spec/inf-job-gpus.h"
@@ -14,6 +15,7 @@
  * that with the user's choices. */
 
 #define MAX_LINE_BYTES 8192
+#define MAX_PROBLEMS 20
 
 /* Returns: (transfer full) (nullable): the words of the current directive, for free() */
 static char **
@@ -95,29 +97,80 @@ inf_directives_are_equal (const char *text, const char *other)
   return g_strv_equal ((const char *const *)first, (const char *const *)second);
 }
 
-/* @excused: (nullable): the lines whose errors don't count */
+/* The hints come last, as in any message. */
+static gboolean
+refuse_lines (const GPtrArray *problems, GError **error)
+{
+  g_autoptr (GString) text = g_string_new (NULL);
+  g_autoptr (GString) hints = g_string_new (NULL);
+
+  for (guint i = 0; i < MIN (problems->len, MAX_PROBLEMS); i++)
+    {
+      const char *problem = problems->pdata[i];
+      const char *hint = strstr (problem, INF_HINT) ?: problem + strlen (problem);
+
+      if (i > 0)
+        g_string_append_c (text, '\n');
+      g_string_append_len (text, problem, hint - problem);
+      if (!strstr (hints->str, hint))
+        g_string_append (hints, hint);
+    }
+  if (problems->len > MAX_PROBLEMS)
+    g_string_append_printf (text, "\nand %u more", problems->len - MAX_PROBLEMS);
+  /* Unlike inf_error_set(), this keeps the line breaks. */
+  g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "%s%s", text->str, hints->str);
+  return FALSE;
+}
+
+/* Reports all invalid lines in one @error.
+ * @excused: (nullable): the lines whose errors don't count */
 static gboolean
 read_lines (InfScriptRequest *request, const char *text, char **excused, const char *file_name,
             GError **error)
 {
+  g_autoptr (GPtrArray) problems = g_ptr_array_new_with_free_func (g_free);
   InfDirectiveLines lines = { .rest = text };
   InfDirectiveKind kind;
 
   while ((kind = inf_directive_lines_next (&lines)) != INF_DIRECTIVE_END)
     {
       g_autoptr (GError) problem = NULL;
+      g_autofree char *line = g_strndup (lines.line, lines.length);
 
-      /* The character may be in an earlier line. */
+      /* The character may be in an earlier line, and then spoils all later ones. */
       if (kind == INF_DIRECTIVE_LOOK_ALIKE)
-        return inf_error_set (error, INF_ERROR_INVALID, "%s: %s", file_name, lines.problem);
+        {
+          g_ptr_array_add (problems, g_strdup_printf ("%s: %s", file_name, lines.problem));
+          if (lines.false_command)
+            break;
+          continue;
+        }
       if (read_line (request, text, &lines, kind, &problem))
         continue;
-      g_autofree char *line = g_strndup (lines.line, lines.length);
-      if (!excused || !g_strv_contains ((const char *const *)excused, line))
-        return inf_error_set (error, INF_ERROR_INVALID, "%s:%u: %s", file_name, lines.line_number,
-                              problem->message);
+      if (excused && g_strv_contains ((const char *const *)excused, line))
+        continue;
+      g_ptr_array_add (
+          problems, g_strdup_printf ("%s:%u: %s", file_name, lines.line_number, problem->message));
+      /* One conversion corrects all line endings. */
+      if (kind == INF_DIRECTIVE_UNRUNNABLE)
+        break;
     }
-  return TRUE;
+  return problems->len == 0 || refuse_lines (problems, error);
+}
+
+/* Reads the script's lines, and then the options of @call. */
+static gboolean
+read_with_call (InfScriptRequest *request, const InfSbatchCall *call, const char *text,
+                const char *file_name, GError **error)
+{
+  InfSlurmReader reader = { .context = INF_SLURM_IN_JOB, .is_sbatch = call->is_command };
+
+  if (inf_slurm_read_directive (&reader, call->words))
+    request->later = reader.options;
+  if (!call->is_wrapped && !read_lines (request, text, NULL, file_name, error))
+    return FALSE;
+  request->later = (InfSlurmOptions){ 0 };
+  return inf_sbatch_directive_read (request, call->words, error);
 }
 
 static guint
@@ -374,8 +427,11 @@ apply (InfJobSpec *spec, const char *text, char **excused, const char *file_name
   g_autoptr (InfJobSpec) wanted = inf_record_new (&inf_job_spec_type);
   g_autoptr (GPtrArray) ignored = g_ptr_array_new_null_terminated (1, g_free, TRUE);
   InfScriptRequest request = { .given = spec, .wanted = wanted, .ignored = ignored };
+  gboolean is_read = spec->sbatch_call
+                         ? read_with_call (&request, spec->sbatch_call, text, file_name, error)
+                         : read_lines (&request, text, excused, file_name, error);
 
-  if (!read_lines (&request, text, excused, file_name, error))
+  if (!is_read)
     return FALSE;
   if (!merge (&request, spec, error))
     {
@@ -393,7 +449,7 @@ apply (InfJobSpec *spec, const char *text, char **excused, const char *file_name
  * @text: the untrusted script, from inf_script_text_read_raw()
  * @file_name: its name in messages
  * @notices: (nullable): gets those about ignored directives
- * @error: %INF_ERROR_INVALID, whose message names the script, and usually the line
+ * @error: %INF_ERROR_INVALID, whose message names the script, and has a line for each invalid one
  *
  * Sets the fields that @spec leaves unset from the script's directives, and adds the job's
  * project. Blocks to resolve paths.

@@ -164,6 +164,9 @@ typedef struct
   gboolean is_attached; /* the job pays as it goes, and ends if its submitter is away */
   guint stdout_columns; /* of the terminal that shows an attached job's output; 0 for none */
   guint stderr_columns;
+
+  /* Not part of the record. A client lends this to inf_directives_apply(). */
+  struct InfSbatchCall *sbatch_call;
 } InfJobSpec;
 
 /* The limits of a retry; 0 keeps the job's own. */

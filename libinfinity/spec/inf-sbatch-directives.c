@@ -266,11 +266,38 @@ apply_others (InfJobSpec *wanted, const InfSlurmOptions *options)
   apply_requeue (wanted, options->requeues);
 }
 
+/* A script may have a placeholder for what its launcher passes to sbatch, as in "--array=1-N". */
+static void
+drop_overridden (InfSlurmOptions *options, const InfSlurmOptions *later)
+{
+  if (later->has_time_limit)
+    options->has_time_limit = false;
+  if (later->name)
+    options->name = NULL;
+  if (later->exported)
+    options->exported = NULL;
+  if (later->dependency)
+    options->dependency = NULL;
+  if (later->array)
+    options->array = NULL;
+}
+
+static void
+apply_to_call (InfSbatchCall *call, const InfSlurmOptions *options)
+{
+  call->waits |= options->waits;
+  call->is_parsable |= options->is_parsable;
+  call->is_quiet |= options->is_quiet;
+}
+
 /* Adds the @words of one #SBATCH line to @request. They override the earlier lines. */
 gboolean
 inf_sbatch_directive_read (InfScriptRequest *request, char **words, GError **error)
 {
-  InfSlurmReader reader = { .context = INF_SLURM_IN_JOB, .options.gpus = request->gpus };
+  InfSbatchCall *call = request->given->sbatch_call;
+  InfSlurmReader reader = { .context = INF_SLURM_IN_JOB,
+                            .is_sbatch = call && call->is_command,
+                            .options.gpus = request->gpus };
   const InfSlurmOptions *options = &reader.options;
 
   if (!inf_slurm_read_directive (&reader, words))
@@ -279,6 +306,11 @@ inf_sbatch_directive_read (InfScriptRequest *request, char **words, GError **err
 
       return inf_error_set (error, INF_ERROR_INVALID, "%s", problem);
     }
+  if (options->wrapped && words != call->words)
+    return inf_error_set (error, INF_ERROR_INVALID, "--wrap works only as an argument of sbatch");
+  if (call)
+    apply_to_call (call, options);
+  drop_overridden (&reader.options, &request->later);
   for (guint i = 0; i < reader.n_ignored; i++)
     ignore_option (request, reader.ignored[i]);
   apply_others (request->wanted, options);

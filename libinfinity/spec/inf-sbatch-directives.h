@@ -1,7 +1,21 @@
 #pragma once
 
-#include "common/inf-slurm-gpus.h"
+#include "common/inf-slurm-options.h"
 #include "libinfinity/spec/inf-job-spec.h"
+
+/* Options of sbatch that come from outside a script. They override its #SBATCH lines, but count
+ * only as much, because a host may have written the program that has chosen them. */
+typedef struct InfSbatchCall
+{
+  char **words;    /* the options, each with a valid value */
+  bool is_command; /* the client is sbatch itself, which has --wrap and --wait */
+  bool is_wrapped; /* the script is the text of --wrap, which has no directives */
+
+  /* inf_directives_apply() sets these from the options and the directives. */
+  bool waits;
+  bool is_parsable;
+  bool is_quiet;
+} InfSbatchCall;
 
 /* What the directives of a job script request, as far as they have been read. */
 typedef struct
@@ -9,6 +23,7 @@ typedef struct
   const InfJobSpec *given; /* the user's own choices, which override the script's */
   InfJobSpec *wanted;      /* the script's */
   GPtrArray *ignored;      /* descriptions of the directives without an effect */
+  InfSlurmOptions later;   /* those of an #InfSbatchCall, while the script's lines are read */
 
   /* These become slots only when the user's own counts are known. */
   guint ranks_per_node;

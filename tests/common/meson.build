@@ -1,4 +1,4 @@
-foreach name : ['inf-backoff', 'inf-base32', 'inf-copy', 'inf-error', 'inf-fd', 'inf-gpu-offer', 'inf-hint', 'inf-json', 'inf-log-sanitizer', 'inf-message-body', 'inf-name-list', 'inf-object', 'inf-paths', 'inf-protocols', 'inf-rate-limiter', 'inf-quantity', 'inf-record', 'inf-record-text', 'inf-sanitize', 'inf-sha256', 'inf-sparse', 'inf-state-dir', 'inf-text-file', 'inf-thread-pool', 'inf-traffic', 'inf-tree', 'inf-wire']
+foreach name : ['inf-backoff', 'inf-base32', 'inf-copy', 'inf-error', 'inf-fd', 'inf-gpu-offer', 'inf-hint', 'inf-json', 'inf-log-sanitizer', 'inf-message-body', 'inf-name-list', 'inf-object', 'inf-paths', 'inf-protocols', 'inf-rate-limiter', 'inf-quantity', 'inf-record', 'inf-record-text', 'inf-sanitize', 'inf-sha256', 'inf-slurm-query', 'inf-sparse', 'inf-state-dir', 'inf-text-file', 'inf-thread-pool', 'inf-traffic', 'inf-tree', 'inf-wire']
   test(name,
     executable('test-' + name, 'test-' + name + '.c', dependencies: views_dep),
     suite: 'unit', protocol: 'tap', env: test_env)

@@ -249,6 +249,8 @@ test('grid-missed-tools', missed_test,
 
 test('grid-workflow-tools', find_program('test-workflow-tools.py'), args: meson.project_build_root(),
   suite: 'slow', protocol: 'tap', env: test_env, timeout: 1800, depends: grid_programs, priority: 2)
+test('grid-snakemake-here', find_program('slurm/test-snakemake.py'), args: meson.project_build_root(),
+  suite: 'slow', protocol: 'tap', env: test_env, timeout: 900, depends: grid_programs, priority: 2)
 test('grid-project-tools', find_program('test-project-tools.py'), args: meson.project_build_root(),
   suite: 'slow', protocol: 'tap', env: test_env, timeout: 900, depends: grid_programs, priority: 2)
 
@@ -347,6 +349,10 @@ test('grid-slurm-options', find_program('test-slurm-options.py'), args: meson.pr
 foreach place : ['job', 'array', 'step', 'workflow']
   test('grid-slurm-table-' + place, find_program('slurm/test-slurm-table.py'), args: [meson.project_build_root(), place],
     suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
+endforeach
+foreach group, suites : {'quick': ['lab'], 'more': ['lab', 'long']}
+  test('grid-slurm-command-' + group, find_program('slurm/test-slurm-command.py'), args: [meson.project_build_root(), group],
+    suite: suites, protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 endforeach
 test('grid-cpu-use', find_program('test-cpu-use.py'), args: meson.project_build_root(),
   suite: ['lab', 'long', 'fuse'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)

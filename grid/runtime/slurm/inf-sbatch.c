@@ -1,5 +1,6 @@
 #include "grid/runtime/slurm/inf-sbatch.h"
 
+#include "common/inf-slurm-variables.h"
 #include "grid/runtime/slurm/inf-rank-placement.h"
 #include "grid/runtime/slurm/inf-step-gpus.h"
 #include "grid/runtime/slurm/inf-step-request.h"
@@ -139,7 +140,7 @@ load_script (const InfSlurmOptions *options)
     return read_script_file (path);
   if (path)
     exit_with_message ("give either --wrap or a script");
-  if (asprintf (&text, "#!/bin/sh\n%s\n", options->wrapped) < 0)
+  if (asprintf (&text, INF_SLURM_WRAP_FORMAT, options->wrapped) < 0)
     exit_with_message ("out of memory");
   return text;
 }
@@ -151,22 +152,22 @@ append_words (char **end, char **words)
   return mempcpy (end, words, (size_t)inf_step_count_strings (words) * sizeof *words);
 }
 
-static _Noreturn void
-exit_at_line (const InfDirectiveLines *lines, const char *message)
+static void
+report_line (const InfDirectiveLines *lines, const char *message)
 {
   errno = 0;
   inf_step_fail ("line %u of the script: %s", lines->line_number, message);
-  exit (EXIT_FAILURE);
 }
 
 /* Checks the #SBATCH lines of @script, and copies their words to @end. Returns the position after
- * them. */
+ * them. Exits after reporting all invalid lines. */
 static char **
 append_directives (char **end, const char *script)
 {
   InfDirectiveLines lines = { .rest = script };
   InfSlurmReader reader = { .context = INF_SLURM_IN_STEP };
   InfDirectiveKind kind;
+  bool is_valid = true;
 
   while ((kind = inf_directive_lines_next (&lines)) != INF_DIRECTIVE_END)
     {
@@ -175,24 +176,41 @@ append_directives (char **end, const char *script)
       if (kind != INF_DIRECTIVE_SBATCH)
         continue;
       char **words = inf_directive_lines_split (&lines);
-      if (!words)
-        exit_at_line (&lines, INF_DIRECTIVE_QUOTE_TEXT);
-      if (!inf_slurm_read_directive (&reader, words))
-        exit_at_line (&lines, reader.problem);
-      end = append_words (end, words);
+      bool is_read = words && inf_slurm_read_directive (&reader, words);
+      if (is_read)
+        end = append_words (end, words);
+      else
+        report_line (&lines, words ? reader.problem : INF_DIRECTIVE_QUOTE_TEXT);
+      is_valid = is_valid && is_read;
     }
+  if (!is_valid)
+    exit (EXIT_FAILURE);
   return end;
 }
 
-/* Returns the first part of a submission: the current directory, the directives and @args. The
- * arguments come last, and so override the directives.
+/* Returns the options that the SBATCH_* variables stand for. */
+static char **
+read_variables (void)
+{
+  InfSlurmReader reader = { .context = INF_SLURM_IN_STEP };
+  char **words = inf_slurm_variables_read (&reader, environ);
+
+  if (!words)
+    exit_with_message (reader.problem);
+  return words;
+}
+
+/* Returns the first part of a submission: the current directory, the directives, the options of
+ * the SBATCH_* variables, and @args. Later options override earlier ones.
  *
  * @script: (nullable): the text that may have directives */
 static char **
 list_submitted_words (const char *script, char **args)
 {
   size_t max_directive_words = script ? strlen (script) : 0;
-  size_t max_words = 1 + max_directive_words + (size_t)inf_step_count_strings (args);
+  char **variables = read_variables ();
+  size_t max_words = 1 + max_directive_words + (size_t)inf_step_count_strings (variables)
+                     + (size_t)inf_step_count_strings (args);
   char **words = inf_step_need (calloc (max_words + 1, sizeof *words));
   char **end = words + 1;
 
@@ -204,6 +222,7 @@ list_submitted_words (const char *script, char **args)
     }
   if (script)
     end = append_directives (end, script);
+  end = append_words (end, variables);
   append_words (end, args);
   return words;
 }
@@ -281,8 +300,6 @@ inf_sbatch_main (char **argv)
   InfSlurmOptions given = read_options (args);
   char *script = load_script (&given);
 
-  if (getenv ("SBATCH_ARRAY_INX") || getenv ("SBATCH_WAIT") || getenv ("SBATCH_OUTPUT"))
-    exit_with_message ("SBATCH_* variables are not supported by Infinity; use options");
   char **words = list_submitted_words (given.wrapped ? NULL : script, args);
   InfSlurmOptions options = read_options (words + 1);
 
@@ -300,7 +317,7 @@ inf_sbatch_main (char **argv)
   if (options.is_parsable)
     dprintf (STDOUT_FILENO, "%s\n", id);
   else if (!options.is_quiet)
-    dprintf (STDOUT_FILENO, "Submitted batch job %s\n", id);
+    dprintf (STDOUT_FILENO, INF_SLURM_SUBMITTED_FORMAT, id);
   if (options.waits)
     call_queue (INF_STEP_WAIT, (char *[]){ id, NULL });
   return EXIT_SUCCESS;

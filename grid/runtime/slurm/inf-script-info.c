@@ -1,5 +1,6 @@
 #include "grid/runtime/slurm/inf-script-info.h"
 
+#include "common/inf-slurm-table.h"
 #include "grid/runtime/mpi/inf-step-protocol.h"
 #include "grid/runtime/slurm/inf-script-timer.h"
 #include "grid/runtime/step/inf-step-error.h"
@@ -17,8 +18,6 @@
 
 /* What a job script or a workflow's step can find out about itself, and its scontrol. The facts are
  * in its variables, so that its tasks have them on every host. */
-
-#define SECONDS_PER_DAY 86400
 
 static void
 set_path_of (const char *variable, int fd)
@@ -85,8 +84,8 @@ inf_script_info_get_number (const char *variable)
   return strtoll (inf_script_info_get_text (variable), nullptr, 10);
 }
 
-long long
-inf_script_info_get_elapsed_s (void)
+static long long
+get_elapsed_s (void)
 {
   long long start_s = inf_script_info_get_number ("SLURM_JOB_START_TIME");
 
@@ -104,30 +103,6 @@ inf_script_info_has_id (const char *id)
             inf_script_info_get_text ("SLURM_ARRAY_TASK_ID"));
   return strcmp (id, inf_script_info_get_text ("SLURM_JOB_ID")) == 0 || strcmp (id, array_id) == 0
          || strcmp (id, task_id) == 0;
-}
-
-/**
- * inf_script_info_format_duration:
- * @has_hours: whether to write "00:05:00" like sacct and scontrol, and not "5:00" like squeue
- *
- * Returns: (transfer none): valid until the next call
- */
-const char *
-inf_script_info_format_duration (uint64_t seconds, bool has_hours)
-{
-  static char text[64];
-  unsigned long long days = seconds / SECONDS_PER_DAY;
-  unsigned rest_s = seconds % SECONDS_PER_DAY;
-  unsigned hours = rest_s / 3600;
-  unsigned minutes = rest_s / 60 % 60;
-
-  if (days > 0)
-    snprintf (text, sizeof text, "%llu-%02u:%02u:%02u", days, hours, minutes, rest_s % 60);
-  else if (has_hours || hours > 0)
-    snprintf (text, sizeof text, "%0*u:%02u:%02u", has_hours ? 2 : 1, hours, minutes, rest_s % 60);
-  else
-    snprintf (text, sizeof text, "%u:%02u", minutes, rest_s % 60);
-  return text;
 }
 
 /* @list: NULL for the job's hosts */
@@ -148,44 +123,46 @@ show_hostnames (const char *list)
   return EXIT_SUCCESS;
 }
 
-static void
-print_variable (const char *label, const char *variable)
-{
-  printf ("%s=%s", label, inf_script_info_get_text (variable));
-}
-
-static void
-print_times (void)
-{
-  long long limit_s = inf_script_info_get_number (INF_STEP_REQUESTED_LIMIT_VARIABLE);
-
-  printf ("\n   RunTime=%s",
-          inf_script_info_format_duration (inf_script_info_get_elapsed_s (), true));
-  printf (" TimeLimit=%s",
-          limit_s > 0 ? inf_script_info_format_duration (limit_s, true) : "UNLIMITED");
-}
-
-static void
-print_size (void)
+/* Describes this script as a running job.
+ * @ret_n_ranks: (out) (optional) */
+InfSlurmRow
+inf_script_info_describe (unsigned *ret_n_ranks)
 {
   static InfStepHosts hosts;
-  unsigned n_cpus = 0;
+  long long limit_s = inf_script_info_get_number (INF_STEP_REQUESTED_LIMIT_VARIABLE);
+  long long end_s = inf_script_info_get_number ("SLURM_JOB_END_TIME");
   unsigned n_ranks = 0;
+  InfSlurmRow row = {
+    .job_id = (unsigned)inf_script_info_get_number ("SLURM_JOB_ID"),
+    .is_task = getenv ("SLURM_ARRAY_TASK_ID") != nullptr,
+    .index = (unsigned)inf_script_info_get_number ("SLURM_ARRAY_TASK_ID"),
+    .name = inf_script_info_get_text ("SLURM_JOB_NAME"),
+    .user = inf_script_info_get_text ("SLURM_JOB_USER"),
+    .state = INF_SLURM_RUNNING,
+    .reason = "None",
+    .has_started = true,
+    .nodes = inf_script_info_get_text ("SLURM_JOB_NODELIST"),
+    .elapsed_s = get_elapsed_s (),
+    .limit_s = limit_s > 0 ? limit_s : INF_SLURM_UNLIMITED,
+  };
 
+  row.id = row.is_task ? (unsigned)inf_script_info_get_number ("SLURM_ARRAY_JOB_ID") : row.job_id;
+  row.left_s = limit_s > 0 ? limit_s - row.elapsed_s : INF_SLURM_UNLIMITED;
+  if (end_s > 0)
+    row.left_s = MIN (row.left_s, end_s - time (nullptr));
   inf_step_hosts_read (&hosts);
+  row.n_nodes = hosts.n;
   for (unsigned i = 0; i < hosts.n; i++)
     {
-      n_cpus += hosts.items[i].n_cpus;
+      row.n_cpus += hosts.items[i].n_cpus;
       n_ranks += hosts.items[i].n_ranks;
     }
-  printf ("\n   BatchHost=%s\n   NumNodes=%u NumCPUs=%u NumTasks=%u CPUs/Task=%lld",
-          hosts.items[0].name, hosts.n, n_cpus, n_ranks,
-          MAX (inf_script_info_get_number ("SLURM_CPUS_PER_TASK"), 1));
+  if (ret_n_ranks)
+    *ret_n_ranks = n_ranks;
+  return row;
 }
 
-/* Scripts pick fields out of this with grep and awk, so its lines begin as Slurm's do.
- *
- * @id: NULL for this job */
+/* @id: NULL for this job */
 static int
 show_job (const char *id)
 {
@@ -196,25 +173,17 @@ show_job (const char *id)
       inf_step_fail ("Infinity shows only the current job or step");
       return EXIT_FAILURE;
     }
-  print_variable ("JobId", "SLURM_JOB_ID");
-  if (getenv ("SLURM_ARRAY_JOB_ID"))
-    {
-      print_variable (" ArrayJobId", "SLURM_ARRAY_JOB_ID");
-      print_variable (" ArrayTaskId", "SLURM_ARRAY_TASK_ID");
-    }
-  print_variable (" JobName", "SLURM_JOB_NAME");
-  printf ("\n   JobState=RUNNING Reason=None\n   Restarts=%lld",
-          inf_script_info_get_number ("SLURM_RESTART_COUNT"));
-  print_times ();
-  print_variable ("\n   Partition", "SLURM_JOB_PARTITION");
-  print_variable ("\n   NodeList", "SLURM_JOB_NODELIST");
-  print_size ();
-  print_variable ("\n   Command", INF_STEP_SCRIPT_PATH_VARIABLE);
-  print_variable ("\n   WorkDir",
-                  getenv (INF_STEP_CHDIR_VARIABLE) ? INF_STEP_CHDIR_VARIABLE : "SLURM_SUBMIT_DIR");
-  print_variable ("\n   StdErr", INF_STEP_ERROR_PATH_VARIABLE);
-  print_variable ("\n   StdOut", INF_STEP_OUTPUT_PATH_VARIABLE);
-  putchar ('\n');
+  const char *dir = getenv (INF_STEP_CHDIR_VARIABLE);
+  InfSlurmDetails details = {
+    .n_restarts = (unsigned)inf_script_info_get_number ("SLURM_RESTART_COUNT"),
+    .cpus_per_rank = (unsigned)inf_script_info_get_number ("SLURM_CPUS_PER_TASK"),
+    .command = inf_script_info_get_text (INF_STEP_SCRIPT_PATH_VARIABLE),
+    .dir = dir ? dir : inf_script_info_get_text ("SLURM_SUBMIT_DIR"),
+    .error_path = inf_script_info_get_text (INF_STEP_ERROR_PATH_VARIABLE),
+    .output_path = inf_script_info_get_text (INF_STEP_OUTPUT_PATH_VARIABLE),
+  };
+  InfSlurmRow row = inf_script_info_describe (&details.n_ranks);
+  inf_slurm_print_job (&row, &details, stdout);
   return EXIT_SUCCESS;
 }
 

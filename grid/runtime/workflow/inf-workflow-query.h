@@ -1,5 +1,6 @@
 #pragma once
 
+#include "common/inf-slurm-query.h"
 #include "grid/runtime/workflow/inf-workflow-queue.h"
 
 /* Carries out scancel for a step, which may have ended, or `scontrol requeue` for a running one. */

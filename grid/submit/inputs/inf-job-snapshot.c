@@ -26,7 +26,7 @@
 /* Their files are outside the quota of a standby. */
 #define MAX_DETACHED_STUBS 1000
 /* This many inputs are cached however small they are. */
-#define MIN_CACHED_FILES 500
+#define MIN_CACHED_FILES 50
 
 typedef struct
 {

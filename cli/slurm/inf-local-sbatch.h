@@ -1,0 +1,5 @@
+#pragma once
+
+#include <glib.h>
+
+int inf_local_sbatch_run (char **args, GError **error);
