@@ -444,6 +444,11 @@
       <arg name="spec" type="a{sv}" direction="in"/>
       <arg name="plan" type="a{sv}" direction="out"/>
     </method>
+    <!-- Evaluates the job's shell scripts without running them. SCRIPT is the view "script". -->
+    <method name="Inspect">
+      <arg name="spec" type="a{sv}" direction="in"/>
+      <arg name="script" type="a{sv}" direction="out"/>
+    </method>
     <!-- Returns Node1.Standby as it is now, which includes a job that was just submitted. -->
     <method name="GetStandby">
       <arg name="standby" type="a{sv}" direction="out"/>

@@ -41,6 +41,7 @@ cli_src = files(
   'job/inf-exec.c',
   'job/inf-forward.c',
   'job/inf-input-options.c',
+  'job/inf-inspection.c',
   'job/inf-submit-options.c',
   'job/inf-delivery-question.c',
   'job/inf-dry-run.c',

@@ -498,7 +498,7 @@ const InfSlurmOption inf_slurm_options[] = {
   { { "job-name", 'J', VALUE },          { YES,     YES,     YES },     parse_name,
     .note = "a job's name cannot contain `/`" },
   { { "chdir", 'D', VALUE, "workdir" },  { YES,     YES,     YES },     parse_dir,
-    .note = "a folder that the job gets; relative output files start there" },
+    .note = "you are asked about a folder outside the project; relative output files start there" },
   { { "export", 0, VALUE },              { YES,     YES,     YES },     parse_export,
     .note = "`ALL`, `NONE` or a list; it cannot name a "
             "[withheld variable](software.md#pass-variables)" },

@@ -8,6 +8,7 @@
 #include "cli/job/inf-delivery-question.h"
 #include "cli/job/inf-dry-run.h"
 #include "cli/job/inf-input-options.h"
+#include "cli/job/inf-inspection.h"
 #include "cli/job/inf-outcome.h"
 #include "cli/job/inf-remedy-hint.h"
 #include "cli/job/inf-report.h"
@@ -67,7 +68,7 @@ static InfJobSpec *
 build_program_spec (char **arguments, GError **error)
 {
   g_autoptr (InfJobSpec) spec = inf_job_request_build (&inf_job_options, NULL, arguments, error);
-  if (!spec || !inf_submission_check_script (spec, error))
+  if (!spec || !inf_job_inspection_check (spec, error))
     return NULL;
   if (!strchr (arguments[0], '/') && !spec->is_script)
     hint_at_file (arguments[0]);
@@ -93,7 +94,7 @@ build_file_spec (char **arguments, InfBuiltin **ret_builtin, GError **error)
       && !find_builtin (spec->program, ret_builtin, error))
     return NULL;
   if (!inf_job_request_override (&inf_job_options, spec, *ret_builtin != NULL, error)
-      || !inf_submission_check_script (spec, error))
+      || !inf_job_inspection_check (spec, error))
     return NULL;
   /* The command line does not show this. That of a job script is reported later. */
   g_autofree char *domains = spec->internet ? inf_text_make_safe (spec->internet) : NULL;

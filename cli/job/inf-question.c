@@ -62,6 +62,9 @@ describe_reason (const InfOfferView *offer)
       return g_strconcat ("your variable", *offer->source ? ", named in " : "", name, NULL);
     case INF_OFFER_DESTINATION:
       return g_strdup ("not sent, but the job starts there or its outputs go there");
+    case INF_OFFER_GUESS:
+      return g_strconcat ("a guess, for a path that ", *name ? name : "the command", " computes",
+                          NULL);
     case INF_OFFER_NAMED:
     default:
       if (!*offer->source)
@@ -189,7 +192,7 @@ select_open (const GPtrArray *offers)
 
 /* @offers: without answers. Those that the user leaves out are marked so */
 static InfAnswer
-ask (const InfJobSpec *spec, GPtrArray *offers)
+ask_together (const InfJobSpec *spec, GPtrArray *offers)
 {
   g_autofree char *name = inf_job_spec_base_name (spec);
   g_autofree char *heading = g_strdup_printf (
@@ -209,6 +212,28 @@ ask (const InfJobSpec *spec, GPtrArray *offers)
   for (guint i = 0; i < offers->len; i++)
     ((InfOfferView *)offers->pdata[i])->is_left_out = choices[i] == INF_ITEM_LEFT_OUT;
   return answer;
+}
+
+/* One reply covers all optional items of a page. A yes for a guess must not send a private file. */
+static InfAnswer
+ask (const InfJobSpec *spec, GPtrArray *offers)
+{
+  g_autoptr (GPtrArray) guesses = g_ptr_array_new ();
+  g_autoptr (GPtrArray) others = g_ptr_array_new ();
+
+  for (guint i = 0; i < offers->len; i++)
+    {
+      InfOfferView *offer = offers->pdata[i];
+
+      g_ptr_array_add (offer->kind == INF_OFFER_GUESS ? guesses : others, offer);
+    }
+  if (guesses->len == 0 || !inf_offers_may_be_left_out (others))
+    return ask_together (spec, offers);
+
+  InfAnswer answer = ask_together (spec, others);
+  if (answer == INF_ANSWER_NO || answer == INF_ANSWER_TOO_LONG)
+    return answer;
+  return ask_together (spec, guesses);
 }
 
 static gboolean

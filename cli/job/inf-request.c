@@ -3,6 +3,7 @@
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
 #include "cli/job/inf-input-options.h"
+#include "cli/job/inf-inspection.h"
 #include "cli/job/inf-local-path.h"
 #include "cli/job/inf-software-request.h"
 #include "common/inf-error.h"
@@ -93,7 +94,8 @@ check_quoted (const InfJobOptions *options, const char *program, GError **error)
     return TRUE;
   if (g_strcmp0 (strrchr (*patterns, '.'), strrchr (program, '.')) != 0
       && g_file_test (path, G_FILE_TEST_IS_REGULAR)
-      && (g_file_test (path, G_FILE_TEST_IS_EXECUTABLE) || inf_job_script_recognize (path)))
+      && (g_file_test (path, G_FILE_TEST_IS_EXECUTABLE)
+          || inf_job_script_classify (path) != INF_SCRIPT_NONE))
     return TRUE;
   g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
                "the shell seems to have expanded the pattern to '%s', '%s'…; quote it, as in "
@@ -128,7 +130,7 @@ find_script (const InfJobSpec *spec)
   if (!strchr (spec->program, '/') && !g_file_test (path, G_FILE_TEST_IS_REGULAR)
       && inf_activation_is_used (spec))
     inf_set_string (&path, g_find_program_in_path (spec->program));
-  return path && g_utf8_validate (path, -1, NULL) && inf_job_script_recognize (path)
+  return path && g_utf8_validate (path, -1, NULL) && inf_job_inspection_finds_script (spec, path)
              ? g_steal_pointer (&path)
              : NULL;
 }
@@ -188,7 +190,7 @@ read_script (InfJobSpec *spec, const char *path, InfSbatchCall *call, const char
   /* It may be a directory that the job cannot start in. */
   inf_set_string (&spec->working_dir, g_strdup (working_dir));
   spec->sbatch_call = call;
-  gboolean is_applied = inf_job_script_apply (spec, spec->program, notices, error);
+  gboolean is_applied = inf_job_inspection_apply_script (spec, notices, error);
   spec->sbatch_call = NULL;
   if (!is_applied)
     return FALSE;

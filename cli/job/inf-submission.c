@@ -2,7 +2,6 @@
 
 #include "cli/inf-copy-call.h"
 #include "cli/inf-daemon-connection.h"
-#include "cli/inf-exit.h"
 #include "cli/inf-list.h"
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
@@ -18,17 +17,6 @@
 #include "libinfinity/spec/inf-project-folder.h"
 
 /* The steps between a finished spec and a job, which `run`, `submit` and sbatch share. */
-
-gboolean
-inf_submission_check_script (const InfJobSpec *spec, GError **error)
-{
-  g_autoptr (GError) refusal = nullptr;
-
-  if (inf_job_script_check_job (spec, ".", &refusal))
-    return TRUE;
-  g_set_error_literal (error, INF_EXIT_ERROR, INF_EXIT_NOT_EXECUTABLE, refusal->message);
-  return FALSE;
-}
 
 /* Asks for confirmation if the balance does not cover the time limit. An endless loop on an
  * expensive host could empty the account in seconds. */

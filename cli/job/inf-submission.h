@@ -3,7 +3,6 @@
 #include "libinfinity/spec/inf-job-spec.h"
 #include "libinfinity/views/inf-plan-view.h"
 
-gboolean inf_submission_check_script (const InfJobSpec *spec, GError **error);
 void inf_submission_print_warnings (const InfJobSpec *spec);
 InfPlanView *inf_submission_fetch_plan (const InfJobSpec *spec, GError **error);
 gboolean inf_submission_check_inputs (const InfPlanView *plan, GError **error);

@@ -3,6 +3,7 @@
 #include "cli/inf-daemon-connection.h"
 #include "cli/inf-list.h"
 #include "cli/inf-terminal.h"
+#include "cli/job/inf-inspection.h"
 #include "cli/job/inf-local-path.h"
 #include "cli/job/inf-outcome.h"
 #include "cli/job/inf-report.h"
@@ -208,7 +209,7 @@ build_spec (InfSbatchCall *call, const InfSlurmOptions *given, GError **error)
   if (!path)
     return nullptr;
   g_autoptr (InfJobSpec) spec = inf_job_request_build_for_sbatch (call, path, args, error);
-  if (!spec || !inf_submission_check_script (spec, error))
+  if (!spec || !inf_job_inspection_check (spec, error))
     return nullptr;
   if (!spec->name && !given->wrapped && !given->command[0])
     spec->name = g_strdup ("sbatch");

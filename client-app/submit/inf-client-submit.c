@@ -18,6 +18,7 @@
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-job-script.h"
 #include "libinfinity/spec/inf-project-folder.h"
+#include "libinfinity/views/inf-script-view.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-closures.h"
 #include "widgets/inf-file-prompt.h"
@@ -263,34 +264,45 @@ find_invalid_row (GtkWidget *widget)
   return row;
 }
 
-static void
-check_workflow_in_thread (GTask *task, gpointer source, gpointer spec, GCancellable *cancellable)
-{
-  g_task_return_boolean (task, inf_job_script_needs_workflow (spec));
-}
+static void on_script_chosen (InfClientSubmit *self);
 
 static void
-on_workflow_checked (GObject *source, GAsyncResult *result, gpointer user_data)
+on_inspected (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  g_autoptr (InfClientSubmit) self = user_data;
-  gboolean needs_workflow = g_task_propagate_boolean (G_TASK (result), NULL);
-  gpointer spec = g_task_get_task_data (G_TASK (result));
+  g_autoptr (GTask) task = user_data;
+  InfClientSubmit *self = g_task_get_source_object (task);
+  const InfJobSpec *spec = g_task_get_task_data (task);
+  g_autoptr (GVariant) reply = NULL;
 
-  if (needs_workflow && self->model && spec == inf_job_draft_get_spec (self->draft))
+  /* The plan shows any error. */
+  inf_dbus_jobs1_call_inspect_finish (INF_DBUS_JOBS1 (source), &reply, result, NULL);
+  g_task_return_boolean (task, TRUE);
+  if (!reply || !self->model || spec != inf_job_draft_get_spec (self->draft))
+    return;
+  g_autoptr (InfScriptView) script = inf_record_from_variant (&inf_script_view_type, reply, NULL);
+  if (!script)
+    return;
+  if (script->calls_sbatch && !inf_job_spec_is_array (spec))
     inf_job_draft_set (self->draft, "run", "workflow");
+  else if (script->is_script && !spec->is_script)
+    on_script_chosen (self);
 }
 
-/* A command that calls sbatch can only run as a workflow. */
+/* A command that calls sbatch can only run as a workflow, and one that calls mpirun only as a job
+ * script. */
 static void
-preselect_workflow (InfClientSubmit *self)
+inspect_command (InfClientSubmit *self)
 {
   const InfJobSpec *spec = inf_job_draft_get_spec (self->draft);
 
-  if (!spec || spec->is_workflow || inf_job_spec_is_array (spec) || !self->draft->is_own)
+  if (!spec || spec->is_workflow || !self->draft->is_own || !self->model)
     return;
-  g_autoptr (GTask) task = g_task_new (NULL, NULL, on_workflow_checked, g_object_ref (self));
+  InfDBusJobs1 *jobs = inf_service_get_jobs (inf_client_model_get_service (self->model));
+  if (!jobs)
+    return;
+  GTask *task = g_task_new (self, NULL, NULL, NULL);
   g_task_set_task_data (task, inf_record_ref ((gpointer)spec), inf_record_unref);
-  g_task_run_in_thread (task, check_workflow_in_thread);
+  inf_dbus_jobs1_call_inspect (jobs, inf_job_spec_to_dictionary (spec), NULL, on_inspected, task);
 }
 
 /* Once the draft has a count, its row stays while the user edits it. */
@@ -315,7 +327,7 @@ on_draft_edited (InfClientSubmit *self)
   inf_planner_set_request (self->planner, inf_job_draft_get_spec (self->draft));
   update_software (self);
   update_gpus_row (self);
-  preselect_workflow (self);
+  inspect_command (self);
   if (!problem)
     return;
   GtkWidget *row = find_invalid_row (GTK_WIDGET (self));
@@ -645,7 +657,8 @@ is_wanted_script (InfClientSubmit *self, const char *path)
 {
   return !(self->draft->is_own && *inf_job_draft_get (self->draft, "program")
            && !*inf_job_draft_get (self->draft, "batch"))
-         && g_utf8_validate (path, -1, NULL) && inf_job_script_recognize (path);
+         && g_utf8_validate (path, -1, NULL)
+         && inf_job_script_classify (path) == INF_SCRIPT_WITH_DIRECTIVES;
 }
 
 static gboolean

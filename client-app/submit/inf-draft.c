@@ -871,7 +871,8 @@ check_for_script (InfJobDraft *self)
 {
   g_autofree char *program = inf_job_draft_dup_program (self);
 
-  if (*program == '/' && !runs_as (self, "workflow") && inf_job_script_recognize (program))
+  if (*program == '/' && !runs_as (self, "workflow")
+      && inf_job_script_classify (program) == INF_SCRIPT_WITH_DIRECTIVES)
     g_signal_emit (self, script_chosen_signal, 0);
 }
 

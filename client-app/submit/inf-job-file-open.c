@@ -25,7 +25,8 @@ opening_free (gpointer data)
 static InfJobSpec *
 read_job (const char *path, const char *folder, GPtrArray *notices, GError **error)
 {
-  if (g_str_has_suffix (path, INF_JOB_FILE_SUFFIX) || !inf_job_script_recognize (path))
+  if (g_str_has_suffix (path, INF_JOB_FILE_SUFFIX)
+      || inf_job_script_classify (path) == INF_SCRIPT_NONE)
     return inf_job_file_read (path, error);
   g_autoptr (InfJobSpec) spec = inf_record_new (&inf_job_spec_type);
   inf_set_string (&spec->program, g_strdup (path));

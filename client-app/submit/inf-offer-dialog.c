@@ -104,7 +104,7 @@ show_dialog (Question *self, GtkWindow *window)
       notes[i] = inf_offer_text_describe (offer);
       if (inf_offer_view_may_be_left_out (offer))
         {
-          self->choices[i] = INF_PATH_LEFT_OUT;
+          self->choices[i] = inf_offer_view_is_private (offer) ? INF_PATH_LEFT_OUT : INF_PATH_SENT;
           verb = _ ("C_ontinue");
         }
     }

@@ -64,6 +64,8 @@ describe_reason (const InfOfferView *offer)
       return g_strdup_printf (_ ("Linked from “%s”"), source);
     case INF_OFFER_FOLDER:
       return g_strdup (_ ("The whole folder, because the job names many paths in it"));
+    case INF_OFFER_GUESS:
+      return g_strdup (_ ("A guess, for a path that the job computes"));
     case INF_OFFER_SOFTWARE:
       return g_strdup (_ ("Software that the job uses"));
     case INF_OFFER_REPORTED:

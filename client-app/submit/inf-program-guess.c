@@ -27,7 +27,8 @@ classify (const char *path, const char *name, mode_t mode)
   if (!S_ISREG (mode) || !g_utf8_validate (name, -1, NULL)
       || g_regex_match_simple ("^([._]|test_|setup\\.py|configure$)|\\.so\\b", name, 0, 0))
     return GUESS_NONE;
-  if (g_regex_match_simple ("\\.(sh|slurm|sbatch)$", name, 0, 0) && inf_job_script_recognize (path))
+  if (g_regex_match_simple ("\\.(sh|slurm|sbatch)$", name, 0, 0)
+      && inf_job_script_classify (path) == INF_SCRIPT_WITH_DIRECTIVES)
     return GUESS_JOB_SCRIPT;
   if (mode & S_IXUSR)
     return GUESS_EXECUTABLE;

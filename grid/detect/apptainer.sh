@@ -1,6 +1,7 @@
 # Replaces Apptainer and Singularity in a job whose root is already the image. Any POSIX shell can
-# read this. libinfinity/spec/inf-container-script.c has checked the calls, as far as the script's
-# text shows them. The submitter appends _infinity_image, the absolute path of the image's file.
+# read this. script/inf-container-script.c has checked the calls, as far as the script's text shows
+# them. The submitter appends _infinity_image, the absolute path of the image's file, and
+# _infinity_drivers, the folder of programs such as nvidia-smi.
 # shellcheck shell=sh disable=SC2154,SC2016
 
 _infinity_refuse () {
@@ -16,8 +17,11 @@ _infinity_check_binds () {
     _infinity_bind=${_infinity_bind%:r[ow]}
     _infinity_from=${_infinity_bind%%:*}
     _infinity_to=${_infinity_bind#*:}
-    if [ -n "$_infinity_to" ] && [ "${_infinity_from%/}" != "${_infinity_to%/}" ]; then
-      _infinity_refuse "the bind '$_infinity_bind' renames a path, which a job cannot do"
+    # The submitter has made a link for each bind that renames a path.
+    # shellcheck disable=SC3013
+    if [ -n "$_infinity_to" ] && [ "${_infinity_from%/}" != "${_infinity_to%/}" ] &&
+      [ ! "$_infinity_from" -ef "$_infinity_to" ]; then
+      _infinity_refuse "cannot bind '$_infinity_bind': the path is missing, or the job has computed it"
     fi
   done
 }
@@ -125,7 +129,7 @@ _infinity_set_variables () {
 _infinity_apptainer () {
   set +aeux
   unset IFS
-  _infinity_is_clean=
+  _infinity_is_clean='' _infinity_hides_home='' _infinity_has_drivers=
   _infinity_dir=.
   while :; do
     case $1 in
@@ -146,8 +150,11 @@ _infinity_apptainer () {
         set -- "${_infinity_option%%=*}" "${_infinity_option#*=}" "$@"
         continue
         ;;
-      -e | --cleanenv | -C | --containall) _infinity_is_clean=1 ;;
-      -c | --contain | --no-home | --nv | -u | --userns) ;;
+      -e | --cleanenv) _infinity_is_clean=1 ;;
+      -C | --containall) _infinity_is_clean=1 _infinity_hides_home=1 ;;
+      -c | --contain | --no-home) _infinity_hides_home=1 ;;
+      --nv) _infinity_has_drivers=1 ;;
+      -u | --userns) ;;
       -B | --bind) _infinity_check_binds "$2"; shift ;;
       --env) _infinity_add_variables "$2"; shift ;;
       --pwd | --cwd) _infinity_dir=$2; shift ;;
@@ -160,6 +167,8 @@ _infinity_apptainer () {
   shift
   cd "$_infinity_dir" || exit 125
   _infinity_set_variables
+  [ -z "$_infinity_has_drivers" ] || [ ! -d "$_infinity_drivers" ] || PATH=$_infinity_drivers:$PATH
+  [ -z "$_infinity_hides_home" ] || export PYTHONNOUSERSITE=1
   [ "$_infinity_verb" = exec ] || set -- /.singularity.d/runscript "$@"
   [ $# -gt 0 ] || _infinity_refuse "'exec' needs a command"
   exec "$@"

@@ -3,13 +3,15 @@
 #include "common/inf-display.h"
 #include "common/inf-error.h"
 #include "common/inf-hint.h"
+#include "grid/detect/inf-image-binds.h"
 #include "grid/detect/inf-image-variables.h"
 #include "grid/detect/inf-replay.h"
+#include "grid/detect/inf-script-survey.h"
 #include "grid/image/inf-image-layout.h"
 #include "grid/image/inf-image-unpack.h"
 #include "grid/image/inf-image.h"
+#include "grid/software/inf-device-paths.h"
 #include "grid/software/inf-launch-paths.h"
-#include "libinfinity/spec/inf-container-script.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-script-text.h"
 #include "libinfinity/spec/inf-tools.h"
@@ -60,39 +62,34 @@ needs_launcher (const InfJobSpec *spec, const InfContainerUse *use)
 }
 
 /* The script itself runs in the image too. */
-static gboolean
-check_shell (const InfSoftware *software, const InfJobSpec *spec, GError **error)
+static bool
+check_programs (const InfSoftware *software, const InfJobSpec *spec, const InfContainerUse *use,
+                GError **error)
 {
+  g_autoptr (InfScriptProblems) problems = inf_script_problems_new ();
   g_autofree char *text = inf_script_text_read (spec->program) ?: g_strdup ("");
   gboolean needs_bash = g_regex_match_simple ("\\A#!.*[/ ]bash\\s", text, G_REGEX_RAW, 0);
-
-  if (needs_bash && !inf_image_find_program (software->manifest, "/bin", "bash"))
-    return inf_error_set (error, INF_ERROR_UNSUPPORTED,
-                          "the script runs in image '%s', which has no bash" INF_HINT
-                          "start the script with '#!/bin/sh'",
-                          spec->image);
-  return TRUE;
-}
-
-static gboolean
-check_basic_commands (const InfSoftware *software, const InfJobSpec *spec,
-                      const InfContainerUse *use, GError **error)
-{
   GHashTableIter iter;
   gpointer name;
 
+  if (needs_bash && !inf_image_find_program (software->manifest, "/bin", "bash"))
+    inf_script_problems_add (problems,
+                             "the script runs in image '%s', which has no bash" INF_HINT
+                             "start the script with '#!/bin/sh'",
+                             spec->image);
   g_hash_table_iter_init (&iter, use->programs);
   while (g_hash_table_iter_next (&iter, &name, NULL))
     {
       g_autofree char *path = find_program (software, get_search_path (software), name);
 
       if (!path)
-        return inf_error_set (error, INF_ERROR_UNSUPPORTED,
-                              "the script runs in image '%s', which has no '%s'" INF_HINT
-                              "remove that command from the script, or add it to the image",
-                              spec->image, (char *)name);
+        inf_script_problems_add (problems,
+                                 "the script runs in image '%s', which has no '%s'" INF_HINT
+                                 "remove that command from the script, or add it to the image",
+                                 spec->image, (char *)name);
     }
-  return TRUE;
+  inf_image_binds_check (software->manifest, use, problems);
+  return inf_script_problems_check (problems, error);
 }
 
 static void
@@ -197,7 +194,9 @@ add_stand_ins (InfSoftware *software, const InfJobSpec *spec, InfTrust *trust,
   g_autofree char *quoted = g_shell_quote (path);
 
   for (guint i = 0; i < image->entries->len; i++)
-    inf_manifest_add (manifest, inf_tree_get (image->entries, i));
+    if (!inf_container_use_renames (use, inf_tree_get (image->entries, i)->path))
+      inf_manifest_add (manifest, inf_tree_get (image->entries, i));
+  inf_image_binds_add_links (manifest, use);
   link_programs (manifest, software, helpers);
   link_programs (manifest, software, inf_tools_get (INF_TOOL_SHELL_COMMANDS));
   link_programs (manifest, software, inf_tools_get (INF_TOOL_BASIC_COMMANDS));
@@ -208,22 +207,59 @@ add_stand_ins (InfSoftware *software, const InfJobSpec *spec, InfTrust *trust,
     return FALSE;
   software->manifest = g_steal_pointer (&manifest);
   inf_manifest_unref (image);
-  software->functions = g_strdup_printf ("%s_infinity_image=%s\n", script, quoted);
+  software->functions = g_strdup_printf (
+      "%s_infinity_image=%s\n_infinity_drivers=" INF_DEVICE_PROGRAM_DIR "\n", script, quoted);
   inf_set_strv (&software->env, g_environ_setenv (NULL, "PATH", BASIC_DIR, TRUE));
   return TRUE;
 }
 
-/* See #InfSentFileFunc. */
-static gboolean
-may_read (const char *path, gpointer trust)
+/* Apptainer shows the user's home directory to the image, so its Python prefers the packages there.
+ * Returns: (transfer full): the folders of those for the image's versions of Python */
+static char **
+list_user_packages (const InfSoftware *software, const InfJobSpec *spec)
 {
-  return inf_trust_may_read (trust, path);
+  g_autoptr (GStrvBuilder) folders = g_strv_builder_new ();
+  g_autofree char *lib = g_build_filename (spec->home_dir ?: g_get_home_dir (), ".local/lib", NULL);
+  g_autoptr (GDir) dir = g_dir_open (lib, 0, NULL);
+  const InfTree *entries = software->manifest->entries;
+  const char *name;
+
+  while (dir && (name = g_dir_read_name (dir)))
+    {
+      g_autofree char *suffix = g_strconcat ("/bin/", name, NULL);
+      g_autofree char *folder = g_build_filename (lib, name, "site-packages", NULL);
+      bool has_python = false;
+
+      for (guint i = 0; g_str_has_prefix (name, "python") && i < entries->len; i++)
+        has_python |= g_str_has_suffix (inf_tree_get (entries, i)->path, suffix);
+      if (has_python)
+        g_strv_builder_add (folders, folder);
+    }
+  return g_strv_builder_end (folders);
+}
+
+/* The script may have changed since it was submitted, and a yes may have added others. */
+static bool
+check_script (const InfScriptSurvey *survey, const InfJobSpec *spec, GError **error)
+{
+  g_autoptr (InfScriptProblems) problems = inf_script_survey_list_problems (survey, spec, false);
+
+  if (survey->unsent_script && problems->len > 0)
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "the script needs '%s', which the job would not get" INF_HINT
+                          "send it with --input",
+                          survey->unsent_script);
+  if (!survey->container.is_used && spec->is_image_from_script)
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "the script no longer uses image '%s'; submit it again", spec->image);
+  return inf_script_problems_check (problems, error);
 }
 
 /**
  * inf_image_find_for_job:
  * @spec: a job with an image
- * @trust: (nullable): required for a job script
+ * @findings: (nullable): required for a job script
+ * @trust: (nullable): likewise
  * @programs: (array zero-terminated=1): the job's programs on this machine
  * @error: as for inf_image_read(); also #INF_ERROR_NOT_FOUND if the image lacks the program, and
  *   #INF_ERROR_UNSUPPORTED if it lacks Open MPI or a program has another architecture
@@ -233,26 +269,18 @@ may_read (const char *path, gpointer trust)
  * Returns: (transfer full) (nullable): the environment
  */
 InfSoftware *
-inf_image_find_for_job (const InfJobSpec *spec, InfTrust *trust, const char *const *programs,
-                        InfFileCache *cache, InfCopy *copy, GError **error)
+inf_image_find_for_job (const InfJobSpec *spec, const InfJobFindings *findings, InfTrust *trust,
+                        const char *const *programs, InfFileCache *cache, InfCopy *copy,
+                        GError **error)
 {
-  g_auto (InfContainerUse) use = { 0 };
+  static const InfContainerUse no_use;
+  g_autoptr (InfScriptSurvey) survey
+      = spec->is_script ? inf_script_survey_new (spec, findings) : NULL;
+  const InfContainerUse *use = survey ? &survey->container : &no_use;
   gboolean has_all_variables;
 
-  /* The script may have changed since the client read it. */
-  if (spec->is_script)
-    inf_container_script_scan (spec, spec->software_env, may_read, trust, &use);
-  if (use.is_used && use.problem)
-    {
-      g_propagate_error (error, g_steal_pointer (&use.problem));
-      return NULL;
-    }
-  if (!use.is_used && spec->is_image_from_script)
-    {
-      inf_error_set (error, INF_ERROR_INVALID,
-                     "the script no longer uses image '%s'; submit it again", spec->image);
-      return NULL;
-    }
+  if ((use->is_used || spec->is_image_from_script) && survey && !check_script (survey, spec, error))
+    return NULL;
   g_autoptr (InfSoftware) software = inf_image_read (spec->image, cache, copy, error);
   if (!software)
     return NULL;
@@ -262,7 +290,7 @@ inf_image_find_for_job (const InfJobSpec *spec, InfTrust *trust, const char *con
       g_prefix_error (error, "cannot read the variables of image '%s': ", spec->image);
       return NULL;
     }
-  if (!has_all_variables && !use.is_used)
+  if (!has_all_variables && !use->is_used)
     {
       inf_error_set (error, INF_ERROR_UNSUPPORTED,
                      "image '%s' runs commands to set its variables" INF_HINT
@@ -288,7 +316,7 @@ inf_image_find_for_job (const InfJobSpec *spec, InfTrust *trust, const char *con
           return NULL;
         }
     }
-  if (!software->launcher && needs_launcher (spec, &use))
+  if (!software->launcher && needs_launcher (spec, use))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
                    "cannot find Open MPI's mpiexec in the PATH of image '%s'; a job with several "
@@ -296,11 +324,12 @@ inf_image_find_for_job (const InfJobSpec *spec, InfTrust *trust, const char *con
                    spec->image);
       return NULL;
     }
-  if (use.is_used
-      && (!check_shell (software, spec, error)
-          || !check_basic_commands (software, spec, &use, error)
-          || !add_stand_ins (software, spec, trust, &use, error)))
+  if (use->is_used
+      && (!check_programs (software, spec, use, error)
+          || !add_stand_ins (software, spec, trust, use, error)))
     return NULL;
+  if (use->uses_home)
+    software->guessed_files = list_user_packages (software, spec);
   /* The image's own variables describe its software, so they take precedence. */
   for (char **entry = spec->software_env; entry && *entry; entry++)
     {

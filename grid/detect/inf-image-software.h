@@ -6,6 +6,6 @@
 #include "grid/software/inf-software.h"
 #include "libinfinity/spec/inf-job-spec.h"
 
-InfSoftware *inf_image_find_for_job (const InfJobSpec *spec, InfTrust *trust,
-                                     const char *const *programs, InfFileCache *cache,
-                                     InfCopy *copy, GError **error);
+InfSoftware *inf_image_find_for_job (const InfJobSpec *spec, const InfJobFindings *findings,
+                                     InfTrust *trust, const char *const *programs,
+                                     InfFileCache *cache, InfCopy *copy, GError **error);

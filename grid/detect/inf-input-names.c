@@ -2,6 +2,9 @@
 
 #include "common/inf-symlink.h"
 #include "grid/detect/inf-main-script.h"
+#include "grid/detect/script/inf-container-script.h"
+#include "grid/detect/script/inf-shell-paths.h"
+#include "grid/detect/script/inf-wrappers.h"
 #include "libinfinity/spec/inf-arguments.h"
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "libinfinity/spec/inf-job-folder.h"
@@ -11,6 +14,7 @@
 
 /* Later tasks rarely name other folders, and reading them would delay the submission. */
 #define MAX_READ_TASKS 10000
+#define MAX_GUESSES 1000
 /* The variables with which the tasks of an array can find different work. */
 #define TASK_VARIABLE "SLURM_ARRAY_TASK_ID|INFINITY_VALUE"
 
@@ -18,12 +22,16 @@ struct _InfInputNames
 {
   const InfJobSpec *spec;
   const InfJobFindings *findings;
-  GHashTable *matches;     /* the paths that an array's pattern matches */
-  GHashTable *own_ways;    /* the links through which the user's shell reaches its own folders */
-  GPtrArray *mentions;     /* InfMention */
-  GHashTable *mentioned;   /* a path among those, or a parent → its highest InfNaming */
-  GHashTable *scripts;     /* the paths that were read */
-  gboolean ignores_number; /* of an array's tasks, as far as the texts read so far show */
+  GHashTable *matches;      /* the paths that an array's pattern matches */
+  GHashTable *own_ways;     /* the links through which the user's shell reaches its own folders */
+  GPtrArray *mentions;      /* InfMention */
+  GHashTable *mentioned;    /* a path among those, or a parent → its highest InfNaming */
+  GPtrArray *guesses;       /* InfMention */
+  GHashTable *scripts;      /* the paths that were read */
+  GPtrArray *shell_scripts; /* those of them that only the evaluator reads */
+  GPtrArray *withheld;      /* the scripts that it was not allowed to read */
+  gboolean are_calls_read;  /* since the last of @shell_scripts was added */
+  gboolean ignores_number;  /* of an array's tasks, as far as the texts read so far show */
 };
 
 static void
@@ -44,6 +52,9 @@ inf_input_names_free (InfInputNames *self)
   g_ptr_array_unref (self->mentions);
   g_hash_table_unref (self->mentioned);
   g_hash_table_unref (self->scripts);
+  g_ptr_array_unref (self->guesses);
+  g_ptr_array_unref (self->shell_scripts);
+  g_ptr_array_unref (self->withheld);
   g_free (self);
 }
 
@@ -68,6 +79,13 @@ const GPtrArray *
 inf_input_names_get_mentions (const InfInputNames *self)
 {
   return self->mentions;
+}
+
+/* Returns: (transfer none) (element-type InfMention): the folders that the job may not need */
+const GPtrArray *
+inf_input_names_get_guesses (const InfInputNames *self)
+{
+  return self->guesses;
 }
 
 /* Returns: whether anything names @path, or a path in it */
@@ -220,6 +238,25 @@ inf_input_names_mention (InfInputNames *self, const char *path, InfNaming naming
   insert_with_parents (self->mentioned, path, naming);
 }
 
+/* Like inf_input_names_mention(), for a folder that the job may not need. */
+void
+inf_input_names_guess (InfInputNames *self, const char *path, InfNaming naming, const char *source)
+{
+  if (self->guesses->len >= MAX_GUESSES || !g_file_test (path, G_FILE_TEST_IS_DIR))
+    return;
+  /* Scripts say "." and ".." for many reasons. */
+  if (inf_path_is_within (inf_job_spec_get_working_dir (self->spec), path))
+    return;
+  for (guint i = 0; i < self->guesses->len; i++)
+    if (g_str_equal (((InfMention *)self->guesses->pdata[i])->path, path))
+      return;
+  InfMention *mention = g_new (InfMention, 1);
+  *mention = (InfMention){ g_strdup (path), naming, g_strdup (source), .is_guess = TRUE };
+  g_ptr_array_add (self->guesses, mention);
+  if (!g_hash_table_lookup (self->mentioned, path))
+    insert_with_parents (self->mentioned, path, INF_NAMED_BY_LINK);
+}
+
 /* Returns: (transfer full) (nullable): the local path of what the job calls @name */
 static char *
 locate (const InfInputNames *self, const char *name)
@@ -232,18 +269,26 @@ locate (const InfInputNames *self, const char *name)
   return g_canonicalize_filename (name, spec->working_dir);
 }
 
+/* Returns: (transfer full) (nullable): like locate() */
+static char *
+locate_in_project (const InfInputNames *self, const char *name)
+{
+  const char *project = self->spec->project_dir;
+  char *path = *name ? locate (self, name) : NULL;
+
+  /* A script may have changed to the top of the project. */
+  if (path && project && !g_file_test (path, G_FILE_TEST_EXISTS) && !g_str_has_prefix (name, ".."))
+    inf_set_string (&path, g_canonicalize_filename (name, project));
+  return path;
+}
+
 static void
 add_name (InfInputNames *self, const char *name, InfNaming naming, const char *source)
 {
-  const char *project = self->spec->project_dir;
-  g_autofree char *path = *name ? locate (self, name) : NULL;
+  g_autofree char *path = locate_in_project (self, name);
 
-  if (!path)
-    return;
-  /* A script may have changed to the top of the project. */
-  if (project && !g_file_test (path, G_FILE_TEST_EXISTS) && !g_str_has_prefix (name, ".."))
-    inf_set_string (&path, g_canonicalize_filename (name, project));
-  inf_input_names_mention (self, path, naming, source);
+  if (path)
+    inf_input_names_mention (self, path, naming, source);
 }
 
 static void
@@ -275,16 +320,22 @@ add_argument (InfInputNames *self, const char *arg, const char *list)
   add_words (self, arg, INF_NAMED_IN_ARGUMENT, list);
 }
 
-/* Adds the paths that the script at @path names. */
+/* Adds the paths that the script at @path names. Those of a shell script are added by the next
+ * inf_input_names_read_calls(). */
 void
 inf_input_names_add_script (InfInputNames *self, const char *path)
 {
   if (!g_hash_table_add (self->scripts, g_strdup (path)))
     return;
-  g_autofree char *text = self->ignores_number ? inf_script_text_read (path) : NULL;
-  if (text)
-    look_for_number (self, text);
-  g_auto (GStrv) words = inf_script_text_read_paths (path);
+  g_autofree char *text = inf_script_text_read (path) ?: g_strdup ("");
+  look_for_number (self, text);
+  if (*text && inf_script_text_is_shell_file (text, path))
+    {
+      g_ptr_array_add (self->shell_scripts, g_strdup (path));
+      self->are_calls_read = FALSE;
+      return;
+    }
+  g_auto (GStrv) words = inf_script_text_find_paths (text, FALSE);
   for (char **word = words; *word; word++)
     add_name (self, *word, INF_NAMED_IN_SCRIPT, path);
 }
@@ -316,10 +367,13 @@ add_command (InfInputNames *self, guint command)
   const InfJobSpec *spec = self->spec;
   const char *program = inf_job_spec_get_program (spec, command);
   const char *previous = "";
+  gboolean is_shell = inf_wrapper_is_shell (basename (program));
 
   for (char **arg = inf_job_spec_get_args (spec, command); *arg; arg++)
     {
-      add_argument (self, *arg, NULL);
+      /* The evaluator reads a shell's code. */
+      if (!is_shell || *previous != '-' || !strchr (previous, 'c') || previous[1] == '-')
+        add_argument (self, *arg, NULL);
       look_for_number (self, *arg);
       if (inf_array_find_placeholder (*arg))
         self->ignores_number = FALSE;
@@ -381,12 +435,17 @@ inf_input_names_new (const InfJobSpec *spec, const InfJobFindings *findings,
   self->mentions = g_ptr_array_new_with_free_func (mention_free);
   self->mentioned = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   self->scripts = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  self->guesses = g_ptr_array_new_with_free_func (mention_free);
+  self->shell_scripts = g_ptr_array_new_with_free_func (g_free);
+  self->withheld = g_ptr_array_new_with_free_func (g_free);
   self->ignores_number = task_values && task_values->len > 1 && !has_values;
 
   add_own_ways (self);
   for (guint i = 0; i <= spec->commands->len; i++)
     add_command (self, i);
   add_variables (self);
+  if (spec->script_dir)
+    add_name (self, spec->script_dir, INF_NAMED_IN_SCRIPT, spec->program);
   for (guint i = 0; task_values && i < task_values->len; i++)
     {
       g_autofree char *match = spec->each ? locate (self, task_values->pdata[i]) : NULL;
@@ -397,4 +456,119 @@ inf_input_names_new (const InfJobSpec *spec, const InfJobFindings *findings,
         add_task (self, task_values->pdata[i], has_values ? i + 1 : 0);
     }
   return self;
+}
+
+/* One reading of the job's shell scripts. */
+typedef struct
+{
+  InfInputNames *names;
+  InfFileTest gets_file;
+  gpointer user_data;
+  GHashTable *reached; /* the set of the real paths of the scripts */
+  InfContainerUse container;
+  const InfShellCommand *command;
+} Reading;
+
+static bool
+may_read (const char *real, gpointer user_data)
+{
+  Reading *reading = user_data;
+  InfInputNames *self = reading->names;
+  g_autofree char *program = inf_path_resolve (self->spec->program);
+  bool is_allowed = g_str_equal (real, program)
+                        ? !is_installed (self->spec, self->findings, self->spec->program)
+                        : g_hash_table_contains (self->scripts, real)
+                              || reading->gets_file (real, reading->user_data);
+
+  if (is_allowed)
+    g_hash_table_add (reading->reached, g_strdup (real));
+  else if (!g_ptr_array_find_with_equal_func (self->withheld, real, g_str_equal, NULL))
+    g_ptr_array_add (self->withheld, g_strdup (real));
+  return is_allowed;
+}
+
+/* A relative name that is missing in the command's folder may be in the job's. Scripts copy their
+ * files to a folder that only the job has. */
+static void
+add_path (const char *name, bool is_guess, gpointer user_data)
+{
+  const Reading *reading = user_data;
+  const InfShellCommand *command = reading->command;
+  InfNaming naming = command->file ? INF_NAMED_IN_SCRIPT : INF_NAMED_IN_ARGUMENT;
+  g_autofree char *in_dir
+      = *command->dir == '/' ? g_canonicalize_filename (name, command->dir) : NULL;
+  g_autofree char *path = in_dir ? locate (reading->names, in_dir) : NULL;
+
+  if (in_dir && inf_container_use_renames (&reading->container, in_dir))
+    return;
+  if (!path || !g_file_test (path, G_FILE_TEST_EXISTS))
+    inf_set_string (&path, locate_in_project (reading->names, name));
+  if (path && is_guess)
+    inf_input_names_guess (reading->names, path, naming, command->file);
+  else if (path)
+    inf_input_names_mention (reading->names, path, naming, command->file);
+}
+
+static void
+on_call (const InfJobCall *call, gpointer user_data)
+{
+  Reading *reading = user_data;
+  const InfJobSpec *spec = reading->names->spec;
+  /* add_command() has the words of the command line. */
+  bool is_command_line
+      = !call->command->file && g_strcmp0 (call->command->argv[0], spec->program) == 0;
+
+  if (call->text)
+    look_for_number (reading->names, call->text);
+  if (spec->image)
+    inf_container_use_add_call (&reading->container, spec, call);
+  if (call->argv != call->command->argv || is_command_line)
+    return;
+  reading->command = call->command;
+  inf_shell_paths_find (call->command, add_path, reading);
+}
+
+static gboolean
+may_read_more (const Reading *reading)
+{
+  const GPtrArray *withheld = reading->names->withheld;
+
+  for (guint i = 0; i < withheld->len; i++)
+    if (reading->gets_file (withheld->pdata[i], reading->user_data))
+      return TRUE;
+  return FALSE;
+}
+
+/**
+ * inf_input_names_read_calls:
+ * @gets_file: whether the job gets a real path. No other script is read
+ *
+ * Adds the paths in the commands of the job's shell scripts, and replaces the guesses, if there is
+ * a new script to read. One that the job's commands don't reach is read by itself.
+ *
+ * Returns: whether it has read the scripts
+ */
+gboolean
+inf_input_names_read_calls (InfInputNames *self, InfFileTest gets_file, gpointer user_data)
+{
+  static const InfJobCallFuncs funcs = { may_read, on_call };
+  g_autoptr (GHashTable) reached = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  Reading reading = { self, gets_file, user_data, reached };
+
+  if (self->are_calls_read && !may_read_more (&reading))
+    return FALSE;
+  self->are_calls_read = TRUE;
+  g_ptr_array_set_size (self->guesses, 0);
+  g_ptr_array_set_size (self->withheld, 0);
+  inf_container_use_init (&reading.container);
+  gboolean has_time = inf_job_calls_walk (self->spec, NULL, &funcs, &reading);
+  for (guint i = 0; has_time && i < self->shell_scripts->len; i++)
+    {
+      g_autofree char *real = inf_path_resolve (self->shell_scripts->pdata[i]);
+
+      if (!g_hash_table_contains (reached, real))
+        has_time = inf_job_calls_walk (self->spec, real, &funcs, &reading);
+    }
+  inf_container_use_clear (&reading.container);
+  return TRUE;
 }

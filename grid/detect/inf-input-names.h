@@ -25,13 +25,17 @@ typedef enum
  * InfMention:
  * @path: absolute and canonical. It exists, and may lead through symbolic links
  * @source: (nullable): the script, variable, list or link that names it
+ * @is_guess: whether the job may need nothing there; see #InfShellPathFunc
  */
 typedef struct
 {
   char *path;
   InfNaming naming;
   char *source;
+  gboolean is_guess;
 } InfMention;
+
+typedef gboolean (*InfFileTest) (const char *real, gpointer user_data);
 
 InfInputNames *inf_input_names_new (const InfJobSpec *spec, const InfJobFindings *findings,
                                     const GPtrArray *task_values);
@@ -40,7 +44,12 @@ void inf_input_names_free (InfInputNames *self);
 void inf_input_names_add_script (InfInputNames *self, const char *path);
 void inf_input_names_mention (InfInputNames *self, const char *path, InfNaming naming,
                               const char *source);
+void inf_input_names_guess (InfInputNames *self, const char *path, InfNaming naming,
+                            const char *source);
+gboolean inf_input_names_read_calls (InfInputNames *self, InfFileTest gets_file,
+                                     gpointer user_data);
 const GPtrArray *inf_input_names_get_mentions (const InfInputNames *self);
+const GPtrArray *inf_input_names_get_guesses (const InfInputNames *self);
 gboolean inf_input_names_is_mentioned (const InfInputNames *self, const char *path);
 
 char *inf_input_names_find_users_link (const InfInputNames *self, const char *path);

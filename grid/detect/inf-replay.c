@@ -33,6 +33,7 @@ inf_replay_new (void)
 
   self->stand_ins = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   self->project_files = g_ptr_array_new_with_free_func (g_free);
+  self->problems = inf_script_problems_new ();
   self->paths = g_ptr_array_new_with_free_func (g_free);
   self->command_dirs = g_ptr_array_new_null_terminated (1, g_free, TRUE);
   self->env = g_new0 (char *, 1);
@@ -51,7 +52,7 @@ inf_replay_free (InfReplay *self)
   g_strfreev (self->env);
   g_strfreev (self->job_env);
   g_ptr_array_unref (self->project_files);
-  g_clear_error (&self->error);
+  g_ptr_array_unref (self->problems);
   g_ptr_array_unref (self->records);
   g_free (self);
 }

@@ -1,6 +1,6 @@
 #pragma once
 
-#include <glib.h>
+#include "libinfinity/spec/inf-script-problems.h"
 
 /**
  * InfReplay:
@@ -16,7 +16,7 @@
  * @paths: (element-type filename): the software that the commands activate
  * @command_dirs: (element-type filename): the entries that they add to `PATH`, the latest first
  * @env: the variables that the commands set, with their last values
- * @error: the first reason to refuse the job
+ * @problems: the reasons to refuse the job
  *
  * The effects that a job's `conda activate` and `module load` commands have on the submitter. The
  * job repeats them with shell functions, and so needs neither conda nor a module system.
@@ -34,7 +34,7 @@ typedef struct
   GPtrArray *paths;
   GPtrArray *command_dirs;
   char **env;
-  GError *error;
+  InfScriptProblems *problems;
 
   /*< private >*/
   GPtrArray *records;

@@ -1,5 +1,4 @@
 #include "common/inf-dir.h"
-#include "common/inf-error.h"
 #include "common/inf-hint.h"
 #include "grid/detect/inf-prefix.h"
 #include "grid/detect/inf-script-scan-private.h"
@@ -168,15 +167,13 @@ inf_scan_refuse (InfScan *scan, const char *command, const InfCause *cause)
                                         .because = (InfCause *)cause });
       return;
     }
-  if (scan->replay->error)
-    return;
-
   g_autoptr (InfCause) copy = inf_cause_copy (cause);
   g_autofree char *text = inf_cause_explain (copy, INF_CAUSE_STYLE_MESSAGE);
   g_autofree char *remedy = inf_cause_format_shell_remedy (copy);
   g_autofree char *shown = g_strdelimit (g_utf8_make_valid (command, -1), "\n\r\033", '?');
-  g_set_error (&scan->replay->error, INF_ERROR, INF_ERROR_NOT_FOUND,
-               "cannot send the software for '%s': %s%s", shown, text, remedy);
+  g_autofree char *reason = g_strconcat (text, remedy, NULL);
+  inf_script_problems_add (scan->replay->problems, "cannot send the software for '%s': %s", shown,
+                           reason);
 }
 
 /* Records a script, module, file or folder of the user's that the job may need as an input. */

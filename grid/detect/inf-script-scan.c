@@ -4,6 +4,7 @@
 #include "grid/detect/inf-prefix.h"
 #include "grid/detect/inf-script-scan-private.h"
 #include "grid/detect/inf-usual-folders.h"
+#include "grid/detect/script/inf-wrappers.h"
 #include "libinfinity/spec/inf-environment.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-workflow-files.h"
@@ -40,26 +41,6 @@ static const Language languages[] = {
     "python3" },
   { "^(R|Rscript)$", inf_scan_r, NULL, INF_MISSING_COMMAND, "R" },
   { "^perl[0-9.]*$", inf_scan_perl, inf_scan_perl_module, INF_MISSING_PERL_MODULE, "perl" },
-};
-
-/* Programs that run the command in their arguments, and their options that are followed by a
- * value. */
-static const struct
-{
-  const char *names;
-  const char *options;
-} wrappers[] = {
-  { "nice|ionice|nohup|stdbuf|setsid|taskset|numactl|chrt|flock|valgrind", "" },
-  { "env", "-[uC]|--(unset|chdir)" },
-  { "time", "-[fo]|--(format|output)" },
-  { "timeout", "-[ks]|--signal" },
-  { "strace", "-[eoP]" },
-  { "xargs|parallel", "-[adEI]|--(arg-file|joblog|results)" },
-  { "xvfb-run", "-[efs]" },
-  { "srun", "-[AeiJmopwx]|--(account|cpu.bind|distribution|error|exclude|export|gres|hint|input"
-            "|job-name|mem(-.*)?|mpi|nodelist|open-mode|output|partition)" },
-  { "(mpirun|mpiexec|orterun|oshrun)(\\.(openmpi|mpich|hydra))?",
-    "--?([fHx]|hosts?|\\w*(file|list|mca)|g?env|\\w+-(by|to|filename)|app|prefix|stdin)" },
 };
 
 /* A job script gets these from Infinity, whether or not this machine has them. */
@@ -118,34 +99,6 @@ find_language (const char *name)
   return NULL;
 }
 
-static gboolean
-matches_whole (const char *pattern, const char *text)
-{
-  g_autofree char *anchored = g_strconcat ("^(", pattern, ")$", NULL);
-
-  return g_regex_match_simple (anchored, text, G_REGEX_RAW, 0);
-}
-
-/* Returns: (nullable): the pattern of the options with values, if @name is a wrapper */
-static const char *
-get_wrapper_options (const char *name)
-{
-  for (gsize i = 0; i < G_N_ELEMENTS (wrappers); i++)
-    if (matches_whole (wrappers[i].names, name))
-      return wrappers[i].options;
-  return NULL;
-}
-
-/* Returns: whether @arg, which points into the @args of @wrapper, is an amount or an option's value
- */
-static gboolean
-is_value (const char *wrapper, const char *const *args, const char *const *arg)
-{
-  return matches_whole ("[\\d.,:-]+[smhd]?", *arg)
-         || (arg - args > 0 && matches_whole (get_wrapper_options (wrapper), arg[-1]))
-         || (arg - args > 1 && matches_whole ("--?\\w*mca", arg[-2]));
-}
-
 /* The command starts at the first argument that is no value, and names an executable. */
 static void
 scan_wrapper (InfScan *scan, const InfScanContext *outer, const char *name, const char *const *args)
@@ -167,7 +120,7 @@ scan_wrapper (InfScan *scan, const InfScanContext *outer, const char *name, cons
         }
       if (inf_environment_is_variable (*args))
         inf_scan_context_assign (&context, *args);
-      else if (**args != '-' && !is_value (name, first, args))
+      else if (**args != '-' && !inf_wrapper_is_value (name, first, args))
         path = inf_scan_context_find_command (&context, *args);
       if (path)
         {
@@ -234,7 +187,7 @@ scan_launcher (InfScan *scan, const InfScanContext *outer, const char *name,
         }
       else if (dir)
         inf_set_string (&context.dir, g_canonicalize_filename (dir, outer->dir));
-      else if (**arg != '-' && !is_value (name, argv, arg))
+      else if (**arg != '-' && !inf_wrapper_is_value (name, argv, arg))
         {
           gboolean may_be_value = previous[0] == '-' && !strpbrk (previous, "=" G_CSET_DIGITS);
           gboolean is_program = scan_launched (scan, &context, arg);
@@ -422,7 +375,7 @@ scan_executable (InfScan *scan, const InfScanContext *context, const char *path,
       if (language->scan != inf_scan_shell)
         scan_system_calls (scan, context, argv + 1);
     }
-  else if (get_wrapper_options (name))
+  else if (inf_wrapper_is_known (name))
     scan_wrapper (scan, context, name, argv + 1);
   else if (g_str_equal (name, "find"))
     {
@@ -792,7 +745,8 @@ inf_script_identify (const InfJobSpec *spec, const InfJobFindings *findings)
   g_autofree char *name = g_path_get_basename (spec->program);
   const char *dir = inf_job_spec_get_working_dir (spec);
 
-  if (!find_language (name) && !get_wrapper_options (name) && !matches_whole ("uv|pixi", name))
+  if (!find_language (name) && !inf_wrapper_is_known (name)
+      && !inf_scan_matches ("^(uv|pixi)$", name))
     return g_strjoin ("\n", spec->program, spec->is_workflow ? dir : NULL, NULL);
   for (char **arg = spec->args; *arg; arg++)
     {

@@ -17,6 +17,7 @@
  * @overrides: (element-type filename utf8): maps the file of an installed Python module to its name
  *   if the user has installed another version that takes precedence
  * @words: (element-type filename): the arguments and assignments in scripts that contain a "/"
+ * @guesses: (nullable): the set of the folders in which a script names uncertain paths
  * @library_paths: (element-type filename filename): maps a program to the `LD_LIBRARY_PATH` that a
  *   script starts it with
  * @optional: (element-type filename): software that is sent although the job may not use it, and
@@ -40,6 +41,7 @@ typedef struct
   GPtrArray *python_headers;
   GHashTable *words;
   GHashTable *library_paths;
+  GHashTable *guesses;
 } InfScanNotes;
 
 GPtrArray *inf_script_scan (const InfJobSpec *spec, const InfJobFindings *findings,

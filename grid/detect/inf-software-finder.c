@@ -358,9 +358,10 @@ add_activated (Search *search, GError **error)
       }
 
   /* The failure may be for lack of an approval. */
-  if (!replay->error || awaits_approval (search))
+  if (replay->problems->len == 0 || awaits_approval (search))
     return TRUE;
-  g_propagate_error (error, g_steal_pointer (&replay->error));
+  g_autofree char *text = inf_script_problems_format (replay->problems);
+  g_set_error_literal (error, INF_ERROR, INF_ERROR_NOT_FOUND, text);
   return FALSE;
 }
 
@@ -896,6 +897,8 @@ find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const InfJobFin
           .notes = { own_files, overrides, optional, notices, locale_files, replay, trust } };
   g_autoptr (GHashTable) words = search.notes.words
       = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  g_autoptr (GHashTable) guesses = search.notes.guesses
+      = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   g_autoptr (GHashTable) library_paths = search.notes.library_paths
       = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
   g_autoptr (GHashTable) replies = search.notes.replies
@@ -924,6 +927,8 @@ find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const InfJobFin
     add_stand_ins (&search, places, &stand_ins);
   software->unhashed = list_unhashed (tree);
   list_questions (software, trust, own_files);
+  g_autofree gpointer *guessed_files = g_hash_table_get_keys_as_array (guesses, NULL);
+  software->guessed_files = g_strdupv ((char **)guessed_files);
   warn_of_ignored (closure, trust);
   for (guint i = 0; i < notices->len; i++)
     inf_closure_warn (closure, notices->pdata[i]);
@@ -961,7 +966,7 @@ find_in_image (InfSoftwareFinder *self, const InfJobSpec *spec, const InfJobFind
       = spec->is_script ? inf_software_finder_ref_package_db (self) : NULL;
   g_autoptr (InfTrust) trust = spec->is_script ? inf_trust_new (spec, findings, package_db) : NULL;
 
-  return inf_image_find_for_job (spec, trust, programs, self->images, progress, error);
+  return inf_image_find_for_job (spec, findings, trust, programs, self->images, progress, error);
 }
 
 /**

@@ -23,6 +23,7 @@ clear_software (gpointer record)
   g_strfreev (software->private_files);
   g_clear_pointer (&software->unhashed, g_ptr_array_unref);
   g_strfreev (software->named_files);
+  g_strfreev (software->guessed_files);
 }
 
 static const InfField software_fields[] = {

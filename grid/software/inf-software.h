@@ -60,9 +60,10 @@ typedef enum
  * @private_files: (nullable): the private and startup files that are left out of it
  * @unhashed: (nullable) (element-type InfFile): the files whose entries have no hash yet
  * @named_files: (nullable): the other paths that the job's scripts use
+ * @guessed_files: (nullable): the folders that they may use
  *
  * The submitter's view of a job's software environment. Hosts get only @manifest. It is a record,
- * whose encoding leaves out the manifest and the last four lists.
+ * whose encoding leaves out the manifest and the last five lists.
  */
 typedef struct
 {
@@ -81,6 +82,7 @@ typedef struct
   char **private_files;
   GPtrArray *unhashed;
   char **named_files;
+  char **guessed_files;
 
   /*< private >*/
   InfStorePins *pins;

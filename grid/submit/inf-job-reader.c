@@ -4,6 +4,7 @@
 #include "common/inf-error.h"
 #include "common/inf-tree.h"
 #include "grid/detect/inf-learned-software.h"
+#include "grid/detect/inf-script-survey.h"
 #include "grid/software/inf-missing.h"
 #include "grid/submit/inf-job-dependencies.h"
 #include "grid/submit/inputs/inf-file-choice.h"
@@ -16,7 +17,6 @@
 #include "grid/submit/job/inf-sent-files.h"
 #include "grid/submit/task/inf-task-table.h"
 #include "libinfinity/spec/inf-array-tasks.h"
-#include "libinfinity/spec/inf-job-script.h"
 #include "results/inf-result-merger.h"
 
 #include <string.h>
@@ -136,6 +136,15 @@ inf_job_reader_free (InfJobReader *self)
   g_free (self);
 }
 
+static bool
+check_scripts (const InfJobSpec *spec, const InfJobFindings *findings, GError **error)
+{
+  g_autoptr (InfScriptSurvey) survey = inf_script_survey_new (spec, findings);
+  g_autoptr (InfScriptProblems) problems = inf_script_survey_list_problems (survey, spec, false);
+
+  return inf_script_problems_check (problems, error);
+}
+
 /* @spec: that of the reader, or a version that is adapted to the disk; see inf-held-spec.c */
 static InfJobSnapshot *
 read_project (InfJobReader *self, const InfJobSpec *spec, GError **error)
@@ -144,8 +153,6 @@ read_project (InfJobReader *self, const InfJobSpec *spec, GError **error)
   InfJobFindings *findings = self->findings;
   const char *const *added = self->job ? (const char *const *)self->job->added : NULL;
 
-  if (!inf_job_script_check_job (spec, NULL, error))
-    return NULL;
   if (self->job)
     inf_job_dependencies_add_predecessor (findings, self->job->name);
   g_autoptr (InfFileChoice) choice
@@ -155,7 +162,8 @@ read_project (InfJobReader *self, const InfJobSpec *spec, GError **error)
   /* Such a client fetches no preview, so the refusal must name all that is missing. */
   if (spec->never_asks)
     inf_look_ahead_complete_offers (choice, spec, findings, context, self->copy);
-  if (!inf_file_choice_commit (choice, spec, findings, context, error))
+  if (!inf_file_choice_commit (choice, spec, findings, context, error)
+      || !check_scripts (spec, findings, error))
     return NULL;
   if (!self->is_check && !inf_script_dir_check (spec, choice->scan->files, error))
     return NULL;

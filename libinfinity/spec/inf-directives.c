@@ -1,12 +1,12 @@
 #include "libinfinity/spec/inf-directives.h"
 
 #include "common/inf-error.h"
-#include "common/inf-hint.h"
 #include "common/inf-slurm-words.h"
 #include "libinfinity/spec/inf-infinity-directives.h"
 #include "libinfinity/spec/inf-job-gpus.h"
 #include "libinfinity/spec/inf-project-folder.h"
 #include "libinfinity/spec/inf-sbatch-directives.h"
+#include "libinfinity/spec/inf-script-problems.h"
 #include "libinfinity/views/inf-notices.h"
 
 #include <string.h>
@@ -15,7 +15,6 @@
  * that with the user's choices. */
 
 #define MAX_LINE_BYTES 8192
-#define MAX_PROBLEMS 20
 
 /* Returns: (transfer full) (nullable): the words of the current directive, for free() */
 static char **
@@ -97,38 +96,13 @@ inf_directives_are_equal (const char *text, const char *other)
   return g_strv_equal ((const char *const *)first, (const char *const *)second);
 }
 
-/* The hints come last, as in any message. */
-static gboolean
-refuse_lines (const GPtrArray *problems, GError **error)
-{
-  g_autoptr (GString) text = g_string_new (NULL);
-  g_autoptr (GString) hints = g_string_new (NULL);
-
-  for (guint i = 0; i < MIN (problems->len, MAX_PROBLEMS); i++)
-    {
-      const char *problem = problems->pdata[i];
-      const char *hint = strstr (problem, INF_HINT) ?: problem + strlen (problem);
-
-      if (i > 0)
-        g_string_append_c (text, '\n');
-      g_string_append_len (text, problem, hint - problem);
-      if (!strstr (hints->str, hint))
-        g_string_append (hints, hint);
-    }
-  if (problems->len > MAX_PROBLEMS)
-    g_string_append_printf (text, "\nand %u more", problems->len - MAX_PROBLEMS);
-  /* Unlike inf_error_set(), this keeps the line breaks. */
-  g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "%s%s", text->str, hints->str);
-  return FALSE;
-}
-
 /* Reports all invalid lines in one @error.
  * @excused: (nullable): the lines whose errors don't count */
 static gboolean
 read_lines (InfScriptRequest *request, const char *text, char **excused, const char *file_name,
             GError **error)
 {
-  g_autoptr (GPtrArray) problems = g_ptr_array_new_with_free_func (g_free);
+  g_autoptr (InfScriptProblems) problems = inf_script_problems_new ();
   InfDirectiveLines lines = { .rest = text };
   InfDirectiveKind kind;
 
@@ -140,7 +114,7 @@ read_lines (InfScriptRequest *request, const char *text, char **excused, const c
       /* The character may be in an earlier line, and then spoils all later ones. */
       if (kind == INF_DIRECTIVE_LOOK_ALIKE)
         {
-          g_ptr_array_add (problems, g_strdup_printf ("%s: %s", file_name, lines.problem));
+          inf_script_problems_add (problems, "%s: %s", file_name, lines.problem);
           if (lines.false_command)
             break;
           continue;
@@ -155,7 +129,7 @@ read_lines (InfScriptRequest *request, const char *text, char **excused, const c
       if (kind == INF_DIRECTIVE_UNRUNNABLE)
         break;
     }
-  return problems->len == 0 || refuse_lines (problems, error);
+  return inf_script_problems_check (problems, error);
 }
 
 /* Reads the script's lines, and then the options of @call. */

@@ -2,11 +2,16 @@
 
 #include "libinfinity/spec/inf-job-spec.h"
 
-gboolean inf_job_script_recognize (const char *path);
+typedef enum
+{
+  INF_SCRIPT_NONE,  /* a file that is no job script */
+  INF_SCRIPT_SHELL, /* its commands decide; see Jobs1.Inspect */
+  INF_SCRIPT_WITH_DIRECTIVES,
+} InfScriptKind;
+
+InfScriptKind inf_job_script_classify (const char *path);
+const char *inf_job_script_find_marker (const char *text);
+const char *inf_job_script_find_foreign_marker (const char *text);
 gboolean inf_job_script_apply (InfJobSpec *spec, const char *path, GPtrArray *notices,
                                GError **error);
-gboolean inf_job_script_apply_launches (InfJobSpec *spec, const char *path, GError **error);
 char **inf_job_script_list_unsent_variables (const InfJobSpec *spec, char **env);
-char **inf_job_script_list_shell_scripts (const InfJobSpec *spec);
-gboolean inf_job_script_needs_workflow (const InfJobSpec *spec);
-gboolean inf_job_script_check_job (const InfJobSpec *spec, const char *local_dir, GError **error);

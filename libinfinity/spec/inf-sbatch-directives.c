@@ -321,47 +321,25 @@ inf_sbatch_directive_read (InfScriptRequest *request, char **words, GError **err
          && apply_array (request, options, error);
 }
 
-static gboolean
-is_in_input (const InfJobSpec *spec, const char *path)
-{
-  for (guint i = 0; i < spec->inputs->len; i++)
-    {
-      const InfJobInput *input = spec->inputs->pdata[i];
-      const char *name = input->name ? input->name : INF_JOB_INPUT_TOP;
-      g_autofree char *top = g_canonicalize_filename (name, inf_job_spec_get_working_dir (spec));
-
-      if (inf_path_is_within (path, top))
-        return TRUE;
-    }
-  return FALSE;
-}
-
-/* Makes the folder of --chdir relative to the working directory. This refuses only what is outside
- * all inputs; infinityd knows which folders are skipped, and checks that in inf-script-dir.c. */
-static gboolean
-place_script_dir (InfJobSpec *spec, GError **error)
+/* Makes the folder of --chdir relative to the working directory. infinityd asks about it as about
+ * any path that the script names, and checks in inf-script-dir.c that the job gets it. */
+static void
+place_script_dir (InfJobSpec *spec)
 {
   const char *working_dir = inf_job_spec_get_working_dir (spec);
 
   if (!spec->script_dir)
-    return TRUE;
+    return;
   /* The round trip removes the links through which the user's shell reaches the project. */
   g_autofree char *written = inf_job_spec_dup_script_dir (spec);
   g_autofree char *job_path = inf_job_spec_to_job_path (spec, written);
   g_autofree char *place = inf_job_path_to_absolute (inf_job_spec_get_project_dir (spec), job_path);
   g_autofree char *dir = g_canonicalize_filename (place, "/");
-  if (!inf_path_is_within (dir, working_dir) && !is_in_input (spec, dir))
-    return inf_error_set (error, INF_ERROR_INVALID,
-                          "--chdir: the job does not get the folder '%s'; name a folder of the "
-                          "project, or send it as an input" INF_HINT "send it with --input",
-                          spec->script_dir);
-
   g_autofree char *start = g_build_filename (working_dir, "script", NULL);
   if (g_str_equal (dir, working_dir))
     inf_set_string (&spec->script_dir, NULL);
   else
     inf_set_string (&spec->script_dir, inf_path_make_relative (start, dir));
-  return TRUE;
 }
 
 /* Returns: (transfer full): @pattern, which starts in the script's folder if it is relative */
@@ -443,8 +421,7 @@ place_log (const InfJobSpec *spec, const char *option, char **pattern, GError **
 gboolean
 inf_sbatch_directives_place_paths (InfJobSpec *spec, GError **error)
 {
-  if (!place_script_dir (spec, error))
-    return FALSE;
+  place_script_dir (spec);
   /* The default log moves too. A workflow has none. */
   if (spec->script_dir && !spec->output_file && !spec->is_workflow)
     spec->output_file

@@ -14,17 +14,13 @@
 /* A name without an extension, or with that of a shell or a job script. */
 #define SHELL_SCRIPT_NAME "(/\\.?[^./]+|sh|\\.slurm|\\.sbatch)$"
 
-/* Of all comments and directives, only that for the standard input names a file to be read. */
-#define SKIPPED_TEXT "(?:^|\\s)#(?!SBATCH.*\\s(?:-i|--input)).*|--exclude[= ]\\S+"
-/* A path may start with the home directory, with another variable, or on its own. */
+#define SKIPPED_TEXT "(?:^|\\s)#.*|--exclude[= ]\\S+"
 #define HOME_PREFIX "(?<home>~|\\$\\{?HOME\\}?)\"?/"
-#define VARIABLE_PREFIX "\\$(?:\\w+|\\{.*?\\}|\\(.*?\\))\"?/"
 #define WORD_START "(?<![\\w$*?})])"
 /* After a quote, the whole string is a candidate too, because a name may have spaces. */
 #define QUOTED_TEXT "(?=(?<=[\"'])(?<quoted>[^\"'\\n{%*$]+)|)"
 #define PATH_PATTERN                                                                               \
-  SKIPPED_TEXT "|(?:" HOME_PREFIX "|" VARIABLE_PREFIX "|" WORD_START ")" QUOTED_TEXT               \
-               "(?<word>[-+./\\w\\x80-\\xff]+)"
+  SKIPPED_TEXT "|(?:" HOME_PREFIX "|" WORD_START ")" QUOTED_TEXT "(?<word>[-+./\\w\\x80-\\xff]+)"
 
 static gboolean
 is_compiled (int fd)
@@ -82,14 +78,14 @@ inf_script_text_is_shell (const char *text)
 
 /**
  * inf_script_text_find_paths:
- * @is_shell: whether unquoted words count too
+ * @counts_words: whether unquoted words count too
  *
- * Leaves out comments. A leading variable other than HOME is taken for the working directory.
+ * Leaves out comments. This is for arguments and other languages; shell code is evaluated instead.
  *
  * Returns: (transfer full): the strings in the code @text that may be paths
  */
 char **
-inf_script_text_find_paths (const char *text, gboolean is_shell)
+inf_script_text_find_paths (const char *text, gboolean counts_words)
 {
   static GRegex *regex;
   GPtrArray *paths = g_ptr_array_new_null_terminated (1, g_free, TRUE);
@@ -111,19 +107,18 @@ inf_script_text_find_paths (const char *text, gboolean is_shell)
         g_ptr_array_add (paths, g_steal_pointer (&quoted));
       if (*home)
         g_ptr_array_add (paths, g_build_filename (g_get_home_dir (), word, NULL));
-      else if (is_shell)
+      else if (counts_words)
         g_ptr_array_add (paths, g_steal_pointer (&word));
     }
   return (char **)g_ptr_array_free (paths, FALSE);
 }
 
-/* Like inf_script_text_find_paths(), for the script at @path in any language. Blocks. */
-char **
-inf_script_text_read_paths (const char *path)
+/* Like inf_script_text_is_shell(), but without "#!" the name at @path must suit a shell script. */
+gboolean
+inf_script_text_is_shell_file (const char *text, const char *path)
 {
-  g_autofree char *text = inf_script_text_read (path) ?: g_strdup ("");
   gboolean may_be_shell = g_str_has_prefix (text, "#!")
                           || g_regex_match_simple (SHELL_SCRIPT_NAME, path, G_REGEX_RAW, 0);
 
-  return inf_script_text_find_paths (text, may_be_shell && inf_script_text_is_shell (text));
+  return may_be_shell && inf_script_text_is_shell (text);
 }

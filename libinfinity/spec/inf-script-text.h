@@ -7,5 +7,5 @@
 char *inf_script_text_read (const char *path);
 char *inf_script_text_read_raw (const char *path);
 gboolean inf_script_text_is_shell (const char *text);
-char **inf_script_text_find_paths (const char *text, gboolean is_shell);
-char **inf_script_text_read_paths (const char *path);
+gboolean inf_script_text_is_shell_file (const char *text, const char *path);
+char **inf_script_text_find_paths (const char *text, gboolean counts_words);

@@ -3,8 +3,7 @@
 #include <string.h>
 
 /* Splits a shell script into commands, following POSIX.1-2017, XCU 2.3 "Token Recognition". It
- * evaluates nothing and accepts any text. Here-documents, patterns, arithmetic and the
- * operators in `[[ … ]]` are skipped. */
+ * evaluates nothing and accepts any text. Patterns and the operators in `[[ … ]]` are skipped. */
 
 #define MAX_NESTING 32
 
@@ -17,6 +16,7 @@ typedef struct
   GPtrArray *delimiters; /* end markers of pending here-documents */
   gboolean is_expanded;  /* whether one of those has no quotes */
   guint nesting;
+  guint n_silenced;       /* the substitutions that have not ended, if they are not reported */
   guint n_branches;       /* the `if` and `case` commands that have not ended */
   gboolean is_after_test; /* whether the last command was `[` or `test`, followed by && or || */
 } Lexer;
@@ -42,6 +42,13 @@ word_clear (gpointer data)
   g_free (word->source);
 }
 
+static void
+report_mark (Lexer *lexer, InfShellMark mark, const char *text)
+{
+  if (lexer->funcs->mark && lexer->n_silenced == 0)
+    lexer->funcs->mark (mark, text, lexer->user_data);
+}
+
 /* Unlike strchr(), does not find the NUL. */
 static gboolean
 is_one_of (char c, const char *characters)
@@ -63,8 +70,6 @@ skip (Lexer *lexer, const char *text)
 static void
 skip_brackets (Lexer *lexer, char open, char close, guint depth)
 {
-  const char *start = lexer->at;
-
   for (; *lexer->at && depth > 0; lexer->at++)
     {
       if (*lexer->at == open)
@@ -72,10 +77,27 @@ skip_brackets (Lexer *lexer, char open, char close, guint depth)
       else if (*lexer->at == close)
         depth--;
     }
-  if (!lexer->funcs->skipped)
-    return;
+}
+
+static void
+read_arithmetic (Lexer *lexer)
+{
+  const char *start = lexer->at;
+
+  skip_brackets (lexer, '(', ')', 2);
   g_autofree char *text = g_strndup (start, (gsize)(lexer->at - start));
-  lexer->funcs->skipped (text, lexer->user_data);
+  report_mark (lexer, INF_SHELL_MARK_ARITHMETIC, text);
+}
+
+static void
+read_substitution (Lexer *lexer, char end)
+{
+  guint n_silenced = lexer->n_silenced;
+
+  if (lexer->funcs->mark)
+    lexer->n_silenced++;
+  read_list (lexer, end, FALSE);
+  lexer->n_silenced = n_silenced;
 }
 
 /* Advances past the character that closes a quote or a list, unless the script lacks it. */
@@ -107,9 +129,9 @@ read_expansion (Lexer *lexer, GString *text)
   else if (skip (lexer, "${"))
     skip_brackets (lexer, '{', '}', 1);
   else if (skip (lexer, "$("))
-    read_list (lexer, ')', FALSE);
+    read_substitution (lexer, ')');
   else if (skip (lexer, "`"))
-    read_list (lexer, '`', FALSE);
+    read_substitution (lexer, '`');
   g_string_append_len (text, start, lexer->at - start);
   return lexer->at != start;
 }
@@ -177,8 +199,10 @@ read_line (Lexer *lexer)
 }
 
 static void
-skip_here_documents (Lexer *lexer)
+read_here_documents (Lexer *lexer)
 {
+  const char *start = lexer->at;
+
   for (guint i = 0; i < lexer->delimiters->len && *lexer->at;)
     {
       g_autofree char *line = read_line (lexer);
@@ -187,9 +211,11 @@ skip_here_documents (Lexer *lexer)
       g_strstrip (line);
       if (g_str_equal (line, lexer->delimiters->pdata[i]))
         i++;
-      else if (lexer->is_expanded && lexer->funcs->skipped)
-        lexer->funcs->skipped (line, lexer->user_data);
     }
+  g_autofree char *text = g_strndup (start, (gsize)(lexer->at - start));
+  if (*text)
+    report_mark (
+        lexer, lexer->is_expanded ? INF_SHELL_MARK_DOCUMENT : INF_SHELL_MARK_QUOTED_DOCUMENT, text);
   g_ptr_array_set_size (lexer->delimiters, 0);
   lexer->is_expanded = FALSE;
 }
@@ -211,7 +237,7 @@ read_comment (Lexer *lexer)
   gboolean starts_line = lexer->at == lexer->start || lexer->at[-1] == '\n';
   g_autofree char *line = read_line (lexer);
 
-  if (starts_line)
+  if (starts_line && lexer->n_silenced == 0)
     lexer->funcs->comment (line, lexer->user_data);
 }
 
@@ -223,17 +249,6 @@ is_word_at (GArray *words, guint from_end, const char *source)
          && g_str_equal (g_array_index (words, InfShellWord, words->len - from_end).source, source);
 }
 
-/* Returns: whether the last word stands where a shell would recognize a reserved word */
-static gboolean
-is_last_word_a_name (GArray *words)
-{
-  static const char *const openers[] = { "then", "else", "do", "{", NULL };
-
-  if (words->len == 1)
-    return TRUE;
-  return g_strv_contains (openers, g_array_index (words, InfShellWord, words->len - 2).source);
-}
-
 /* Counts the `if` and `case` commands that the last word starts or ends. */
 static void
 count_branches (Lexer *lexer, GArray *words)
@@ -241,33 +256,12 @@ count_branches (Lexer *lexer, GArray *words)
   gboolean opens = is_word_at (words, 1, "if") || is_word_at (words, 1, "case");
   gboolean closes = is_word_at (words, 1, "fi") || is_word_at (words, 1, "esac");
 
-  if (!is_last_word_a_name (words))
+  if (words->len > 1)
     return;
   if (opens)
     lexer->n_branches++;
   else if (closes && lexer->n_branches > 0)
     lexer->n_branches--;
-}
-
-static void
-add_word (Lexer *lexer, List *list)
-{
-  GArray *words = list->words;
-  InfShellWord word = read_word (lexer, list->is_pattern ? '\0' : list->end);
-
-  word.is_conditional = lexer->n_branches > 0 || lexer->is_after_test;
-  g_array_append_val (words, word);
-  count_branches (lexer, words);
-
-  if (is_word_at (words, 1, "[["))
-    list->is_test = TRUE;
-  else if (is_word_at (words, 1, "]]"))
-    list->is_test = FALSE;
-
-  if (is_word_at (words, 1, "esac"))
-    list->is_pattern = FALSE;
-  else if (is_word_at (words, 3, "case") && is_word_at (words, 1, "in"))
-    list->is_pattern = TRUE;
 }
 
 /* Reports the words that have been read, and forgets them. */
@@ -279,9 +273,9 @@ end_command (Lexer *lexer, List *list)
 
   if (n_words == 0)
     return;
-  if (list->is_data && lexer->funcs->array)
-    lexer->funcs->array (words, n_words, lexer->user_data);
-  else if (!list->is_data && !list->is_pattern)
+  for (guint i = 0; list->is_data && i < n_words; i++)
+    report_mark (lexer, INF_SHELL_MARK_ELEMENT, words[i].source);
+  if (!list->is_data && !list->is_pattern && lexer->n_silenced == 0)
     lexer->funcs->command (words, n_words, lexer->user_data);
   g_array_set_size (list->words, 0);
 }
@@ -289,10 +283,58 @@ end_command (Lexer *lexer, List *list)
 static void
 end_function_header (Lexer *lexer, GArray *words)
 {
-  if (words->len > 0 && lexer->funcs->function)
-    lexer->funcs->function (g_array_index (words, InfShellWord, words->len - 1).text,
-                            lexer->user_data);
+  if (words->len > 0)
+    report_mark (lexer, INF_SHELL_MARK_FUNCTION,
+                 g_array_index (words, InfShellWord, words->len - 1).text);
   g_array_set_size (words, 0);
+}
+
+/* Returns: whether the last word is a reserved one after which a command starts */
+static gboolean
+precedes_command (GArray *words)
+{
+  static const char *const openers[]
+      = { "if", "then", "elif", "else", "while", "until", "do", "{", "!", NULL };
+
+  /* Without "in", the body of a loop needs no semicolon before it. */
+  if (words->len <= 3 && is_word_at (words, words->len, "for"))
+    return is_word_at (words, 1, "do");
+  return words->len == 1
+         && g_strv_contains (openers, g_array_index (words, InfShellWord, 0).source);
+}
+
+static void
+add_word (Lexer *lexer, List *list)
+{
+  static const char *const compounds[] = { "for", "while", "until", "if", "case", "{", NULL };
+  GArray *words = list->words;
+  InfShellWord word = read_word (lexer, list->is_pattern ? '\0' : list->end);
+
+  word.is_conditional = lexer->n_branches > 0 || lexer->is_after_test;
+  /* The `time` of bash can precede a compound command. */
+  if (words->len == 1 && is_word_at (words, 1, "time") && g_strv_contains (compounds, word.source))
+    g_array_set_size (words, 0);
+  g_array_append_val (words, word);
+  count_branches (lexer, words);
+
+  if (is_word_at (words, 1, "[["))
+    list->is_test = TRUE;
+  else if (is_word_at (words, 1, "]]"))
+    list->is_test = FALSE;
+
+  if (is_word_at (words, 1, "esac"))
+    list->is_pattern = FALSE;
+  else if (list->is_data || list->is_pattern)
+    return;
+  else if (is_word_at (words, 3, "case") && is_word_at (words, 1, "in"))
+    {
+      end_command (lexer, list);
+      list->is_pattern = TRUE;
+    }
+  else if (words->len == 2 && is_word_at (words, 2, "function"))
+    end_function_header (lexer, words);
+  else if (precedes_command (words))
+    end_command (lexer, list);
 }
 
 static gboolean
@@ -321,9 +363,16 @@ read_separator (Lexer *lexer, List *list)
   end_command (lexer, list);
   list->is_test = FALSE;
   if (separator == '\n')
-    skip_here_documents (lexer);
+    read_here_documents (lexer);
+
+  if (separator == '&' && skip (lexer, "&"))
+    report_mark (lexer, INF_SHELL_MARK_AND, NULL);
+  else if (separator == '|' && skip (lexer, "|"))
+    report_mark (lexer, INF_SHELL_MARK_OR, NULL);
 
   /* In `case`, a pattern ends at ")", and the next one starts after ";;". */
+  if (separator == ')' && list->is_pattern)
+    report_mark (lexer, INF_SHELL_MARK_PATTERN, NULL);
   if (separator == ')')
     list->is_pattern = FALSE;
   else if (separator == ';' && !list->is_pattern)
@@ -344,6 +393,14 @@ skip_blank (Lexer *lexer, const List *list)
 }
 
 static void
+read_subshell (Lexer *lexer)
+{
+  report_mark (lexer, INF_SHELL_MARK_SUBSHELL, NULL);
+  read_list (lexer, ')', FALSE);
+  report_mark (lexer, INF_SHELL_MARK_SUBSHELL_END, NULL);
+}
+
+static void
 read_token (Lexer *lexer, List *list)
 {
   /* A bracket after one of these has the elements of an array, or of a pattern such as @(a|b). */
@@ -358,11 +415,16 @@ read_token (Lexer *lexer, List *list)
   else if (skip (lexer, "<<"))
     read_delimiter (lexer, list->end);
   else if (skip (lexer, "(("))
-    skip_brackets (lexer, '(', ')', 2);
-  else if (skip (lexer, "()"))
+    read_arithmetic (lexer);
+  else if (may_start_data && skip (lexer, "("))
+    read_list (lexer, ')', TRUE);
+  /* A script may source the output of these commands, so they don't count as a subshell's. */
+  else if (lexer->at > lexer->start && lexer->at[-1] == '<' && skip (lexer, "("))
+    read_list (lexer, ')', FALSE);
+  else if (skip (lexer, "()") || skip (lexer, "( )"))
     end_function_header (lexer, list->words);
   else if (skip (lexer, "("))
-    read_list (lexer, ')', may_start_data);
+    read_subshell (lexer);
   else if (is_at_separator (lexer))
     read_separator (lexer, list);
   else
@@ -388,8 +450,6 @@ read_list (Lexer *lexer, char end, gboolean is_data)
 
   g_array_set_clear_func (words, word_clear);
   lexer->nesting++;
-  if (end && lexer->funcs->subshell)
-    lexer->funcs->subshell (TRUE, lexer->user_data);
   /* An untrusted script must not exhaust the stack, so the rest of it is skipped. */
   if (lexer->nesting > MAX_NESTING)
     lexer->at += strlen (lexer->at);
@@ -397,8 +457,6 @@ read_list (Lexer *lexer, char end, gboolean is_data)
     read_token (lexer, &list);
   end_command (lexer, &list);
   skip_closing (lexer);
-  if (end && lexer->funcs->subshell)
-    lexer->funcs->subshell (FALSE, lexer->user_data);
   lexer->nesting--;
 }
 
@@ -417,4 +475,22 @@ inf_shell_lex (const char *script, const InfShellFuncs *funcs, gpointer user_dat
   };
 
   read_list (&lexer, '\0', FALSE);
+}
+
+static void
+ignore_mark (InfShellMark mark, const char *text, gpointer user_data)
+{
+}
+
+/* Returns: the length of the expansion with brackets or backquotes that starts @text, or 0 */
+gsize
+inf_shell_measure_expansion (const char *text)
+{
+  static const InfShellFuncs funcs = { .mark = ignore_mark };
+  g_autoptr (GPtrArray) delimiters = g_ptr_array_new_with_free_func (g_free);
+  g_autoptr (GString) expansion = g_string_new (NULL);
+  Lexer lexer = { .start = text, .at = text, .funcs = &funcs, .delimiters = delimiters };
+
+  read_expansion (&lexer, expansion);
+  return expansion->len;
 }

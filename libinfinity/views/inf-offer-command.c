@@ -27,7 +27,7 @@ begin_command (const char *name, const char *owner)
 static const char *
 choose_option (const InfOfferView *offer)
 {
-  if (inf_offer_view_may_be_left_out (offer))
+  if (inf_offer_view_is_private (offer))
     return "--leave-out";
   if (offer->kind == INF_OFFER_DESTINATION)
     return "--to";
@@ -40,7 +40,7 @@ choose_option (const InfOfferView *offer)
  * @owner: (nullable): their project or job file, unless it is that of the current directory
  *
  * Returns: (transfer full): the command that answers all of @offers that have no answer yet. It
- *   leaves out what may be left out
+ *   leaves out what is private
  */
 char *
 inf_offers_format_command (const GPtrArray *offers, const char *owner)
@@ -72,7 +72,7 @@ inf_offers_may_be_left_out (const GPtrArray *offers)
     {
       const InfOfferView *offer = offers->pdata[i];
 
-      if (!offer->is_approved && inf_offer_view_may_be_left_out (offer))
+      if (!offer->is_approved && inf_offer_view_is_private (offer))
         return TRUE;
     }
   return FALSE;

@@ -81,10 +81,11 @@ static const InfField input_fields[] = {
 const InfRecordType inf_input_view_type
     = { "previewed input", INF_FIELDS (InfInputView, input_fields), INF_RECORD_DICTIONARY };
 
-static const char *const offer_kind_names[] = {
-  "repository",        "project",      "named",   "linked",  "software", "folder",      "reported",
-  "reported-software", "installation", "private", "startup", "variable", "destination", NULL
-};
+static const char *const offer_kind_names[]
+    = { "repository",   "project", "named",    "linked",
+        "software",     "folder",  "reported", "reported-software",
+        "installation", "private", "startup",  "variable",
+        "destination",  "guess",   NULL };
 
 static const InfField offer_fields[] = {
   { "path", INF_STRING (InfOfferView, path),
@@ -145,10 +146,17 @@ inf_offer_view_is_software (const InfOfferView *offer)
          || offer->kind == INF_OFFER_INSTALLATION;
 }
 
+/* Returns: whether @offer is left out unless the user chooses it */
+gboolean
+inf_offer_view_is_private (const InfOfferView *offer)
+{
+  return offer->kind == INF_OFFER_PRIVATE || offer->kind == INF_OFFER_STARTUP
+         || offer->kind == INF_OFFER_VARIABLE;
+}
+
 /* Returns: whether the question has two ways on: send it, or leave it out */
 gboolean
 inf_offer_view_may_be_left_out (const InfOfferView *offer)
 {
-  return offer->kind == INF_OFFER_PRIVATE || offer->kind == INF_OFFER_STARTUP
-         || offer->kind == INF_OFFER_VARIABLE;
+  return inf_offer_view_is_private (offer) || offer->kind == INF_OFFER_GUESS;
 }

@@ -68,6 +68,7 @@ typedef enum
   INF_OFFER_STARTUP,     /* a file that an interpreter reads at its start; the source is the tool */
   INF_OFFER_VARIABLE,    /* the path is its name, and the source is a file that names it */
   INF_OFFER_DESTINATION, /* a job file starts or writes there. The job cannot read it */
+  INF_OFFER_GUESS,       /* the folder of a path that a script computes, or only assigns */
 } InfOfferKind;
 
 /* A path that a job gets only with the user's approval. */
@@ -107,6 +108,7 @@ extern const InfRecordType inf_plan_host_view_type, inf_plan_view_type, inf_inpu
     inf_offer_view_type, inf_preview_view_type;
 
 gboolean inf_offer_view_is_software (const InfOfferView *offer);
+gboolean inf_offer_view_is_private (const InfOfferView *offer);
 gboolean inf_offer_view_may_be_left_out (const InfOfferView *offer);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfPlanView, inf_record_unref)

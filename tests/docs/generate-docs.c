@@ -22,6 +22,7 @@
 #include "libinfinity/views/inf-place-view.h"
 #include "libinfinity/views/inf-plan-view.h"
 #include "libinfinity/views/inf-result-view.h"
+#include "libinfinity/views/inf-script-view.h"
 #include "libinfinity/views/inf-software-view.h"
 #include "libinfinity/views/inf-web-view.h"
 
@@ -72,6 +73,7 @@ static const InfRecordType *const records[] = {
   &inf_input_view_type,
   &inf_offer_view_type,
   &inf_preview_view_type,
+  &inf_script_view_type,
   &inf_place_view_type,
   &inf_result_view_type,
   &inf_output_file_view_type,

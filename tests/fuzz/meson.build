@@ -57,7 +57,7 @@ fuzz_targets = {
   'robots': tasks_fetch_dep,
   'sandbox-message': grid_sandbox_dep,
   'seal-reader': seal_records_dep,
-  'shell-script': spec_dep,
+  'shell-script': grid_detect_dep,
   'slurm-options': common_dep,
   'software-manifest': grid_detect_dep,
   'standby': grid_lease_dep,

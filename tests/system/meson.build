@@ -260,7 +260,7 @@ test('grid-software-environments', find_program('test-environments.py'), args: m
 apptainer_test = find_program('test-apptainer.py')
 test('grid-apptainer', apptainer_test,
   args: [meson.project_build_root(), 'sif_file', 'damaged_files', 'scripts', 'script_arguments',
-    'without_unsquashfs', 'surroundings', 'refusals', 'waiting_job', 'outside_image',
+    'binds', 'user_packages', 'without_unsquashfs', 'surroundings', 'refusals', 'waiting_job', 'outside_image',
     'unsent_scripts', 'continued_substitution'],
   suite: 'long', protocol: 'tap', env: test_env, timeout: 900, depends: grid_programs)
 
@@ -318,6 +318,8 @@ test('grid-projects', find_program('test-projects.py'), args: meson.project_buil
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 test('grid-places', find_program('test-places.py'), args: meson.project_build_root(),
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
+test('grid-script-paths', find_program('test-script-paths.py'), args: meson.project_build_root(),
+  suite: ['lab', 'long', 'sanitized'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs)
 test('grid-question', find_program('test-question.py'), args: meson.project_build_root(),
   suite: ['lab', 'long', 'sanitized'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 test('grid-offered-outputs', find_program('test-offered-outputs.py'), args: meson.project_build_root(),

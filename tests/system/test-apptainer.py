@@ -120,9 +120,9 @@ echo input | apptainer exec a.sif sh -c 'cat; echo $COMPUTED; exit 3'"""
     assert run_script(case, loop) == "image python: hello world: 0\nimage python: hello world: 1\n"
     assert run_script(case, "apptainer exec a.sif python") == "image python: hello world: \n"
     # Only the job can see that the second image is another one.
-    printed = run_script(case, "for i in a b; do apptainer exec $i.sif python; done", options="--image a.sif")
+    printed = run_script(case, "for i in $(echo a b); do apptainer exec $i.sif python; done", options="--image a.sif")
     assert f"and not '{case.folder}/b.sif'" in printed and "status 125" in printed, printed
-    printed = run_script(case, "for i in none/.. v2; do apptainer exec $i/a.sif python $i; done", options="--image a.sif")
+    printed = run_script(case, "for i in $(echo none/.. v2); do apptainer exec $i/a.sif python $i; done", options="--image a.sif")
     assert printed.count("image python") == 1 and f"and not '{case.folder}/v2/a.sif'" in printed, printed
     assert run_script(case, "while read i; do apptainer exec a.sif python $i; done <<<x") == "image python: hello world: x\n"
     # A `cd` and a function end with their shell, unless the function is exported.
@@ -146,7 +146,39 @@ def script_arguments(case):
     for line in ["shift; $1 x", "set -- python; $1 x", "f() { $1 x; }; f python", "sh -c '$1 x' sh python",
                  "for i in 1 2; do $1 x; shift; done"]:
         case.write("job.sh", f"#!/bin/bash\n#SBATCH -n 1\napptainer exec a.sif python\n{line}\n")
-        expect_refusal(case, "job.sh echo python", "runs '$1' outside its image")
+        expect_refusal(case, "job.sh echo python", "runs 'python' outside its image")
+
+
+def binds(case):
+    """A bind gives the job's files another name, and the user's program replaces the image's."""
+    write_sif(case.folder / "a.sif")
+    case.write("data/in.txt", "input\n")
+    case.write("mine/python", "#!/bin/sh\necho my python\n")
+    printed = run_script(case, """mkdir -p out
+export APPTAINER_BIND=$PWD/mine:/opt/bin
+apptainer exec -B data:/mnt/data:ro,"$SLURM_SUBMIT_DIR/out":/results --pwd /results a.sif \\
+  sh -c 'cat /mnt/data/in.txt >copy; python'""")
+    assert printed == "my python\n", printed
+    assert (case.folder / "out/copy").read_text() == "input\n"
+
+
+def write_python_root(root):
+    write_root(root)
+    (root / "opt/bin/python3.9").write_text('#!/bin/sh\n[ "$PYTHONNOUSERSITE" ] || ls ~/.local/lib/*/site-packages\n')
+    (root / "opt/bin/python3.9").chmod(0o755)
+
+
+def user_packages(case):
+    """Apptainer would let the image's Python use what `pip install --user` has installed for that version."""
+    write_sif(case.folder / "a.sif", fill=write_python_root)
+    case.type("for v in 3.9 3.8; do d=~/.local/lib/python$v/site-packages; mkdir -p $d; echo >$d/for$v.py; done")
+    try:
+        assert run_script(case, "apptainer exec --no-home a.sif python3.9") == ""
+        case.write("job.sh", "#!/bin/sh\napptainer exec a.sif python3.9; apptainer exec -C a.sif python3.9\n")
+        case.approve("infinity run job.sh", "~/.local/lib/python3.9/site-packages", is_for_all_projects=False)
+        assert case.type("infinity run -q job.sh") == "for3.9.py\n"
+    finally:
+        case.type("rm -r ~/.local/lib/python3.[89]")
 
 
 def without_unsquashfs(case):
@@ -212,25 +244,32 @@ def refusals(case):
         f"{call}; ./plot.py": "runs './plot.py' outside",
         f"{call}; conda activate x": "runs 'conda' outside",
         f"{call}; apptainer exec b.sif ls": "'b.sif' is a second image",
-        "I=a.sif; f() { apptainer exec $I ls; }; f; I=b.sif; f": "cannot tell which image '$I' is",
+        "I=a.sif; f() { apptainer exec $I ls; }; f; I=b.sif; f": "'b.sif' is a second image",
+        "read I; apptainer exec $I ls": "cannot tell which image '${I}' is",
         "apptainer exec docker://debian ls": "cannot download the image",
         "apptainer pull a.sif docker://debian": "and not 'pull'",
-        "apptainer exec -B $PWD:/data a.sif ls": "renames a path",
-        f"export APPTAINER_BIND=/a,/b:/c; {call}": "the bind '/b:/c' renames",
+        "apptainer exec -B $TMPDIR:/data a.sif ls": "cannot tell which folder the bind",
+        f"export APPTAINER_BIND=/a,/b:/tmp; {call}": "the bind '/b:/tmp' would replace",
+        f"apptainer exec -B $PWD:/opt/bin a.sif python; {call}": "only some calls bind '/opt/bin'",
+        "apptainer exec -B /bin a.sif ls": "would replace programs of the image",
         "apptainer exec --overlay o.img a.sif ls": "option '--overlay'",
         f"{call} | cut -c 1": "which has no 'cut'",
         f"timeout 9 {call}": "which has no 'timeout'",
         f"/opt/apptainer/bin/{call}": "call it without its folder",
         f"mpirun {call}": "cannot find Open MPI",
         f"#SBATCH -n 2\nsrun {call}": "cannot find Open MPI",
-        '"$(dirname "$0")/calls.sh"': "this call is too indirect",
+        "PATH=$PWD:$PATH; calls.sh": "this call is too indirect",
         "apptainer exec missing.sif ls": "missing.sif",
     }
     jobs = case.type("infinity jobs --json")
     for text, problem in problems.items():
         case.write("job.sh", f"#!/bin/bash\n#SBATCH -n 1\n{text}\n")
         expect_refusal(case, "job.sh", problem)
-    case.write("job.sh", f"#!/bin/bash\n#SBATCH -n 1\n{call}\n. ./job.sh\n" + ": a b c d e f g\n" * 60000)
+    case.write("job.sh", f"#!/bin/bash\n#SBATCH --frob\n#SBATCH -t soon\nmake; {call}; apptainer pull a; srun -t 1 {call}\n")
+    for problem in "--frob", "--time", "runs 'make'", "not 'pull'", "calls srun":
+        expect_refusal(case, "job.sh", problem)
+    case.write("long.sh", ": a b c d e f g\n" * 60000)
+    case.write("job.sh", f"#!/bin/bash\n#SBATCH -n 1\n{call}\n" + ". ./long.sh\n" * 100)
     assert "too many other scripts" in case.type("timeout 60 infinity submit job.sh 2>&1 || true")
     expect_refusal(case, f"sh -c '{call}'", "--image IMAGE COMMAND")
     # A program may never run the call in its text.
@@ -252,6 +291,7 @@ START=.e
 if false; then . ./${START}nv; . ./ignored.sh; . ~/$TOKEN/.bashrc; . ~/$OTHER/.bashrc; . ~/link/.bashrc; fi
 apptainer exec a.sif sh -c 'ls -a ~/; echo listed'
 """)
+    case.type("infinity places add --leave-out .env")
     printed = case.type("infinity run -q job.sh 2>&1")
     assert "listed" in printed and "secret" not in printed, printed
 
@@ -361,6 +401,8 @@ NEEDS = {
     damaged_files: SQUASHFS,
     scripts: SQUASHFS,
     script_arguments: SQUASHFS,
+    binds: SQUASHFS,
+    user_packages: SQUASHFS,
     without_unsquashfs: SQUASHFS,
     surroundings: SQUASHFS,
     waiting_job: SQUASHFS,

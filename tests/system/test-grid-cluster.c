@@ -74,7 +74,7 @@ test_mca_takes_effect (void)
 static void
 test_hidden_launcher_fails_the_job (void)
 {
-  grid_write_script (grid, "hidden", "\"$@\" /bin/true; echo finished");
+  grid_write_script (grid, "hidden", "$(echo $1) $2 /bin/true; echo finished");
   grid_assert_prints (grid, "infinity run -q ./hidden /usr/bin/mpirun; echo $?",
                       "*inside a job*Job * failed*\n126\n");
   grid_assert_prints (grid,

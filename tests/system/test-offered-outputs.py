@@ -25,7 +25,7 @@ def find_command(printed):
 
 def a_yes_delivers(grid):
     grid.type("mkdir ~/graphs; echo old >~/graphs/out.csv; echo secret >~/graphs/other")
-    grid.script("plot", "echo new >out.csv; cd; mkdir -p graphs plots/a .tool; cp $OLDPWD/out.csv graphs\n"
+    grid.script("plot", "echo new >out.csv; cd $(echo ~); mkdir -p graphs plots/a .tool; cp $OLDPWD/out.csv graphs\n"
                 "echo 1 >plots/a/b; chmod 700 plots/a/b; echo 2 >.tool/state")
     shown = grid.answer("y", f"{RUN} ./plot")
     expect(list_shown(shown), [("create", "~/plots/a/b"), ("replace", "~/graphs/out.csv")])
@@ -45,7 +45,7 @@ def a_yes_delivers(grid):
 
 def without_a_terminal(grid):
     grid.type("mkdir ~/tables; echo old >~/tables/t")
-    grid.script("table", "echo 1 >own; cd; mkdir tables; echo new >tables/t; echo 2 >tables/u")
+    grid.script("table", "echo 1 >own; cd $(echo ~); mkdir tables; echo new >tables/t; echo 2 >tables/u")
     printed = grid.type(f"{RUN} ./table 2>&1")
     expect(list_shown(printed), [("create", "~/tables/u"), ("replace", "~/tables/t")])
     details = grid.type("infinity job show table-1")
@@ -67,7 +67,7 @@ def without_a_terminal(grid):
 
 
 def a_no_is_saved(grid):
-    grid.script("notes", "cd; echo $1 >note-$1")
+    grid.script("notes", "cd $(echo ~); echo $1 >note-$1")
     grid.type("infinity submit --no-software ./notes a")
     shown = grid.answer("n", "infinity job wait notes-1")
     expect(find_command(shown), "infinity results notes-1 --deliver")
@@ -86,7 +86,7 @@ def changes_during_the_question(grid):
         grid.converse(lambda _: grid.type(line) + "y\n", "infinity results race-1 --deliver", status=1)
 
     grid.type("mkdir ~/race ~/elsewhere")
-    grid.script("race", "cd; mkdir race; echo 1 >race/a")
+    grid.script("race", "cd $(echo ~); mkdir race; echo 1 >race/a")
     grid.type(f"{RUN} ./race")
     answer_after("echo mine >~/race/a")
     expect(grid.type("cat ~/race/a; rm ~/race/a"), "mine\n")
@@ -95,7 +95,7 @@ def changes_during_the_question(grid):
 
 
 def many_files(grid):
-    grid.script("frames", "cd; mkdir -p frames; for i in $(seq 15); do echo $i >frames/$1-$i; done")
+    grid.script("frames", "cd $(echo ~); mkdir -p frames; for i in $(seq 15); do echo $i >frames/$1-$i; done")
     printed = grid.type(f"{RUN} --array 1-3 ./frames {{}} 2>&1")
     expect(list_shown(printed), [])
     assert "wrote 45 files outside" in printed, printed
@@ -116,8 +116,8 @@ def awkward_names(grid):
               "echo 1 >w/program; chmod +x w/program; echo '#!/bin/sh' >w/script; ln -s dotfiles/rc .rc; ln -s keys .gnupg; "
               "mkdir -p .config/fish; touch dotfiles/fish; ln -s ~/dotfiles/fish .config/fish/config.fish")
     grid.write("names", "\n".join([f"w/{name}" for name in names] + refused) + "\n")
-    grid.script("odd", 'while read -r name; do (cd; mkdir -p "./$(dirname "./$name")"; echo x >"./$name"); done <names\n'
-                "cd; echo '#!/bin/sh' >w/new-script; cp /bin/true w/elf; ln -s /etc/passwd w/new-link")
+    grid.script("odd", 'while read -r name; do (cd $(echo ~); mkdir -p "./$(dirname "./$name")"; echo x >"./$name"); done <names\n'
+                "cd $(echo ~); echo '#!/bin/sh' >w/new-script; cp /bin/true w/elf; ln -s /etc/passwd w/new-link")
     snapshot = "cd; find . -path ./infinity -prune -o ! -type d -printf '%p %s\\n'"
     before = set(grid.type(snapshot).splitlines())
     printed = grid.type(f"PATH=$PATH:~/tools PYTHONPATH=~/modules {RUN} ./odd 2>&1")
@@ -154,7 +154,7 @@ def scratch_folders(grid):
 
 def dependent_jobs(grid):
     grid.type("mkdir ~/stage; echo old >~/stage/x")
-    grid.script("first", "cd; mkdir stage; echo new >stage/x")
+    grid.script("first", "cd $(echo ~); mkdir stage; echo new >stage/x")
     grid.script("second", 'cat /dev/null "$@"')
     grid.type(f"{RUN} ./first; {RUN} --after first-1 ./second")
     printed = grid.type(f"{RUN} --after first-1 -i ~/stage ./second ~/stage/x 2>&1", status=125)

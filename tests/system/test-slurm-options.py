@@ -62,7 +62,10 @@ def chdir(grid):
 def chdir_sends_nothing(grid):
     grid.write(".infinityignore", "ignored\n")
     grid.type("mkdir ignored .hidden ~/outside; touch ignored/a .hidden/a ~/outside/a")
-    for folder in "missing", "ignored", ".hidden", "/home/owner/outside", "..":
+    for folder in ".hidden", "/home/owner/outside":
+        grid.script("job.sh", f"#SBATCH -D {folder}\nls")
+        expect_refusal(grid, f"{RUN} job.sh", "would also get")
+    for folder in "missing", "ignored", "/":
         grid.script("job.sh", f"#SBATCH -D {folder}\nls")
         expect_refusal(grid, f"{RUN} job.sh", "does not get the folder")
         expect_refusal(grid, f"{RUN} --dry-run job.sh", "does not get the folder")

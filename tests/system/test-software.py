@@ -262,7 +262,7 @@ def conda_activate(case):
     assert re.search("Job .* failed .*activate it before you submit", printed), printed
     printed = run_script(case, 'eval "$(conda shell.bash hook)"; conda activate a; tool; conda deactivate', "PATH=~/mini/bin:$PATH")
     assert printed == "envs/a\n", printed
-    printed = run_script(case, "conda activate a; tool; eval 'conda activate b'; tool", "PATH=~/mini/bin:$PATH", "sh")
+    printed = run_script(case, "conda activate a; tool; eval \"$(echo conda activate b)\"; tool", "PATH=~/mini/bin:$PATH", "sh")
     assert re.fullmatch(r"(?=.*envs/a\n)(?=.*cannot run 'conda activate b').*status 1\n", printed, re.S), printed
     printed = run_script(case, "if true; then :; fi; case a in a) ;; esac; conda activate c; tool", base)
     assert re.fullmatch("infinity: cannot send the software for .*cannot find.*\nstatus 125\n", printed), printed

@@ -3,8 +3,8 @@
 #include "common/inf-error.h"
 #include "common/inf-tree.h"
 #include "daemon/api/http/inf-http-body.h"
+#include "grid/detect/inf-script-survey.h"
 #include "libinfinity/spec/inf-job-name.h"
-#include "libinfinity/spec/inf-job-script.h"
 #include "libinfinity/spec/inf-job-spec.h"
 
 #include <stdio.h>
@@ -43,6 +43,16 @@ add_input (const char *directory, guint index, const char *name, GBytes *content
                                    error);
 }
 
+static gboolean
+is_job_script (const char *path)
+{
+  g_autoptr (InfJobSpec) spec = inf_job_spec_new (INF_PROGRAM_OWN, path);
+  g_autoptr (InfJobFindings) findings = inf_job_findings_new ();
+  g_autoptr (InfScriptSurvey) survey = inf_script_survey_new (spec, findings);
+
+  return inf_script_survey_finds_job_script (survey);
+}
+
 /* Lets the spec name an uploaded job script as its program. The file gets its real name, because
  * the job is named after it. */
 static gboolean
@@ -55,7 +65,7 @@ find_script (InfJobSpec *spec, const char *directory, GError **error)
     {
       InfJobInput *input = spec->inputs->pdata[i];
 
-      if (!g_str_equal (input->name, name) || !inf_job_script_recognize (input->path))
+      if (!g_str_equal (input->name, name) || !is_job_script (input->path))
         continue;
       g_autofree char *path = g_build_filename (folder, name, NULL);
       if (mkdir (folder, 0700) != 0 || rename (input->path, path) != 0)

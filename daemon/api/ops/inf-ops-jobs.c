@@ -17,6 +17,7 @@
 #include "grid/submit/inputs/inf-approvals.h"
 #include "grid/submit/inputs/inf-file-choice.h"
 #include "grid/submit/inputs/inf-held-spec.h"
+#include "grid/submit/inputs/inf-script-reading.h"
 #include "grid/submit/inputs/inf-variable-choice.h"
 #include "grid/submit/job/inf-defaults.h"
 #include "grid/submit/job/inf-job-status.h"
@@ -26,7 +27,6 @@
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "libinfinity/spec/inf-host-slots.h"
 #include "libinfinity/spec/inf-job-name.h"
-#include "libinfinity/spec/inf-job-script.h"
 #include "results/inf-result-merger.h"
 #include "results/inf-result-path.h"
 
@@ -145,31 +145,21 @@ request_free (gpointer data)
   g_free (request);
 }
 
-static gboolean
-apply_script (InfJobSpec *spec, GPtrArray *notices, GError **error)
-{
-  if (spec->is_script || spec->kind != INF_PROGRAM_OWN || spec->commands->len > 0
-      || !g_path_is_absolute (spec->program)
-      || (spec->image && inf_activation_is_image_path (spec->program))
-      || !inf_job_script_recognize (spec->program))
-    return TRUE;
-
-  /* The arguments may come from a job file, so they send nothing that needs the user's approval. */
-  gboolean gets_named_files = spec->gets_named_files || spec->never_asks;
-  if (!inf_job_script_apply (spec, spec->program, notices, error))
-    return FALSE;
-  if (!gets_named_files)
-    spec->gets_named_files = FALSE;
-  return TRUE;
-}
-
+/* A client that plans a command with sbatch may still make it a workflow. */
 static gboolean
 read_script (InfOp *op, GError **error)
 {
   Request *request = op->data;
+  g_autoptr (InfScriptView) script = inf_script_reading_apply (request->spec, request->state_dir,
+                                                               request->findings->notices, error);
 
-  if (!apply_script (request->spec, request->findings->notices, error))
+  if (!script)
     return FALSE;
+  if (*script->refusal && (request->describe || !script->calls_sbatch))
+    {
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, script->refusal);
+      return FALSE;
+    }
   inf_variable_choice_apply (request->spec, request->state_dir);
   return TRUE;
 }
@@ -275,6 +265,26 @@ inf_ops_plan (InfOp *op, GVariant *dictionary, GError **error)
     inf_op_run_in_thread (op, read_script, continue_request);
 }
 
+static gboolean
+inspect (InfOp *op, GError **error)
+{
+  const Request *request = op->data;
+  g_autoptr (InfScriptView) script
+      = inf_script_reading_apply (request->spec, request->state_dir, NULL, error);
+
+  return script && inf_op_set_value (op, inf_record_to_variant (&inf_script_view_type, script));
+}
+
+void
+inf_ops_inspect (InfOp *op, GVariant *dictionary, GError **error)
+{
+  InfJobSpec *spec = inf_job_spec_from_dictionary (dictionary, error);
+
+  set_request (op, (Request){ spec });
+  if (spec)
+    inf_op_run_in_thread (op, inspect, NULL);
+}
+
 /* Begins a copy that is cancelled if the client disconnects. Otherwise a killed client would leave
  * a job that costs credits without the user knowing. */
 static gboolean
@@ -353,7 +363,9 @@ save_approval (InfOp *op, GError **error)
   const Approval *approval = op->data;
 
   /* As for Preview, a job script's project may be known only after this. */
-  if (!apply_script (approval->spec, NULL, error))
+  g_autoptr (InfScriptView) script
+      = inf_script_reading_apply (approval->spec, approval->state_dir, NULL, error);
+  if (!script)
     return FALSE;
   return inf_approvals_add (approval->state_dir, inf_job_spec_get_answers_owner (approval->spec),
                             approval->offers, error);

@@ -27,6 +27,7 @@ static const struct
   { "Software", INF_PLACE_VIEW_SOFTWARE },
   { "Private", INF_PLACE_VIEW_PRIVATE },
   { "LeftOut", INF_PLACE_VIEW_LEFT_OUT },
+  { "LeftOutGuesses", INF_PLACE_VIEW_LEFT_OUT },
   { "Destinations", INF_PLACE_VIEW_DESTINATION },
 };
 
@@ -178,6 +179,7 @@ inf_approvals_load (const char *state_dir, const char *project)
   self->software = get_paths (keys, "Software");
   self->reported_inputs = get_paths (keys, "ReportedInputs");
   self->reported_software = get_paths (keys, "ReportedSoftware");
+  self->left_out_guesses = get_paths (keys, "LeftOutGuesses");
   self->destinations = get_paths (keys, "Destinations");
 
   g_autofree char *shared_file = dup_file (state_dir, ALL_PROJECTS);
@@ -200,6 +202,7 @@ inf_approvals_free (InfApprovals *self)
   g_strfreev (self->destinations);
   g_strfreev (self->sent);
   g_strfreev (self->left_out);
+  g_strfreev (self->left_out_guesses);
   g_free (self);
 }
 
@@ -220,8 +223,10 @@ add_path (GKeyFile *keys, const char *key, const char *path)
 static const char *
 choose_list (const InfOfferView *offer)
 {
-  if (inf_offer_view_may_be_left_out (offer))
+  if (inf_offer_view_is_private (offer))
     return offer->is_left_out ? "LeftOut" : "Private";
+  if (offer->kind == INF_OFFER_GUESS && offer->is_left_out)
+    return "LeftOutGuesses";
   if (offer->kind == INF_OFFER_DESTINATION)
     return "Destinations";
   return inf_offer_view_is_software (offer) ? "Software" : "Inputs";
@@ -233,12 +238,13 @@ add_answer (GKeyFile *keys, const InfOfferView *offer)
   gboolean may_be_missing
       = offer->kind == INF_OFFER_VARIABLE || offer->kind == INF_OFFER_DESTINATION;
 
-  if (inf_offer_view_may_be_left_out (offer))
+  if (inf_offer_view_is_private (offer))
     remove_path (keys, offer->is_left_out ? "Private" : "LeftOut", offer->path);
   if (offer->is_left_out)
     remove_path (keys, "Inputs", offer->path);
   else if (g_str_equal (choose_list (offer), "Inputs"))
     remove_path (keys, "LeftOut", offer->path);
+  remove_path (keys, "LeftOutGuesses", offer->path);
   add_path (keys, choose_list (offer), offer->path);
   if (!may_be_missing && !g_file_test (offer->path, G_FILE_TEST_IS_DIR))
     add_path (keys, "Files", offer->path);

@@ -17,6 +17,7 @@
  * @sent: (array zero-terminated=1): the private files, startup files and names of variables that
  *   the user has chosen to send
  * @left_out: (array zero-terminated=1): those that the user has chosen to leave out
+ * @left_out_guesses: (array zero-terminated=1): likewise, the folders that were only guessed
  *
  * The user's answers for one project or job file, and those for all projects. They don't apply to a
  * later folder of the same name, nor to a folder that has replaced an approved file. All functions
@@ -34,6 +35,7 @@ typedef struct
   char **destinations;
   char **sent;
   char **left_out;
+  char **left_out_guesses;
 } InfApprovals;
 
 InfApprovals *inf_approvals_load (const char *state_dir, const char *project);

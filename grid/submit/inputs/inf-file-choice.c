@@ -246,7 +246,7 @@ inf_file_choice_measure_offers (GPtrArray *offers, const InfJobSpec *spec,
 
       if (inf_offer_view_is_software (offer))
         measure_software (filter, offer->path, offer);
-      else if (!inf_offer_view_may_be_left_out (offer) && offer->kind != INF_OFFER_DESTINATION)
+      else if (!inf_offer_view_is_private (offer) && offer->kind != INF_OFFER_DESTINATION)
         inf_input_scan_measure (spec, findings, offer->path, &offer->n_files, &offer->size_bytes);
     }
 }

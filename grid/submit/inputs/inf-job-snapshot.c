@@ -7,11 +7,11 @@
 #include "common/record/inf-message.h"
 #include "grid/cache/inf-pack.h"
 #include "grid/detect/inf-hash-cache.h"
+#include "grid/detect/inf-script-survey.h"
 #include "grid/lease/inf-stored-list.h"
 #include "grid/submit/inputs/inf-git-stub.h"
 #include "grid/submit/inputs/inf-stored-output.h"
 #include "libinfinity/spec/inf-job-folder.h"
-#include "libinfinity/spec/inf-job-script.h"
 #include "libinfinity/spec/inf-work-tree.h"
 #include "results/inf-output-rule.h"
 #include "results/inf-result-folder.h"
@@ -308,6 +308,15 @@ list_hidden_names (const InfJobSpec *spec)
   return g_strdupv ((char **)keys);
 }
 
+static char **
+list_shell_scripts (const InfJobSpec *spec, const InfJobFindings *findings)
+{
+  g_autoptr (InfScriptSurvey) survey = inf_script_survey_new (spec, findings);
+  g_autofree gpointer *names = g_hash_table_get_keys_as_array (survey->shell_scripts, NULL);
+
+  return g_strdupv ((char **)names);
+}
+
 /* Naming a data file also names its folder, unless that was skipped. The list is fixed at
  * submission, because outputs that become inputs later must not extend it. */
 static char **
@@ -442,7 +451,7 @@ inf_job_snapshot_take (const InfJobSpec *spec, InfJobFindings *findings, InfInpu
   snapshot->program_path = g_strdup (scan->program_paths->pdata[0]);
   snapshot->shared_paths = g_strdupv (scan->shared_paths);
   inf_set_strv (&snapshot->hidden_names, list_hidden_names (spec));
-  inf_set_strv (&snapshot->shell_scripts, inf_job_script_list_shell_scripts (spec));
+  inf_set_strv (&snapshot->shell_scripts, list_shell_scripts (spec, findings));
   inf_set_strv (&snapshot->sent_paths, list_sent_paths (scan));
   list_folders (snapshot, spec, findings, scan);
   if (scan->task_values)

@@ -33,6 +33,7 @@
  * through a user's link. */
 
 #define MAX_DETECTIONS 8
+#define MAX_READINGS 8
 #define MAX_SCRIPTS 256
 /* This many offers in one folder become an offer of the folder. */
 #define MIN_MERGED_OFFERS 10
@@ -202,6 +203,8 @@ get_offer_kind (const InfMention *mention)
 {
   if (mention->naming == INF_NAMED_BY_HOST)
     return INF_OFFER_REPORTED;
+  if (mention->is_guess)
+    return INF_OFFER_GUESS;
   return mention->naming < INF_NAMED_IN_SCRIPT ? INF_OFFER_LINKED : INF_OFFER_NAMED;
 }
 
@@ -266,6 +269,21 @@ check_as_input (const Chooser *self, const char *real)
   return inf_place_set_check (self->places, INF_PLACE_KIND_DATA, real, info.st_mode, NULL);
 }
 
+/* That answer is only about the guess, so the job still gets the certain paths below it. */
+static gboolean
+is_left_out_guess (Chooser *self, const InfMention *mention, const char *real)
+{
+  g_autofree char *source = g_utf8_make_valid (mention->source ?: "", -1);
+  const InfOfferView offer
+      = { real, INF_OFFER_GUESS, source, .is_approved = TRUE, .is_left_out = TRUE };
+
+  if (!g_strv_contains ((const char *const *)self->approvals->left_out_guesses, real))
+    return FALSE;
+  if (!g_hash_table_contains (self->offered, real))
+    inf_record_list_add (self->offers, &inf_offer_view_type, &offer);
+  return TRUE;
+}
+
 /* Chooses or offers @real, which is not among the inputs.
  *
  * @is_final: whether the software is known. Before that, a path may yet turn out to be part of it
@@ -277,6 +295,8 @@ decide (Chooser *self, const InfMention *mention, const char *real, gboolean is_
   gboolean is_search_dir
       = mention->naming != INF_NAMED_BY_LINK && is_searched (self, mention->path);
 
+  if (mention->is_guess && is_final && is_left_out_guess (self, mention, real))
+    return FALSE;
   if (inf_place_filter_get_answer (self->filter, real) == INF_VERDICT_DECLINED)
     {
       if (is_final && mention->naming >= INF_NAMED_IN_SCRIPT)
@@ -337,20 +357,6 @@ consider (Chooser *self, const InfMention *mention, gboolean is_final)
     inf_input_names_add_script (self->names, real);
 }
 
-/* Returns: whether that has added an input */
-static gboolean
-consider_mentions (Chooser *self, gboolean is_final)
-{
-  const GPtrArray *mentions = inf_input_names_get_mentions (self->names);
-  guint n_before = self->chosen->len;
-
-  self->n_scripts = 0;
-  g_ptr_array_set_size (self->aliases, 0);
-  for (guint i = 0; i < mentions->len; i++)
-    consider (self, mentions->pdata[i], is_final);
-  return self->chosen->len > n_before;
-}
-
 /* The scanners know the variables and the imports of scripts, which their text does not show. */
 static void
 mention_findings (Chooser *self)
@@ -360,9 +366,55 @@ mention_findings (Chooser *self)
 
   for (char **path = software->named_files; path && *path; path++)
     inf_input_names_mention (self->names, *path, INF_NAMED_IN_SCRIPT, script);
+  for (char **path = software->guessed_files; path && *path; path++)
+    inf_input_names_guess (self->names, *path, INF_NAMED_IN_SCRIPT, script);
   for (char **path = software->unapproved; path && *path; path++)
     if (find_root (self, self->findings->approved_inputs, *path))
       inf_input_names_mention (self->names, *path, INF_NAMED_IN_SCRIPT, script);
+}
+
+static gboolean
+gets_file (const char *real, gpointer user_data)
+{
+  return is_input (user_data, real) || is_in_match (user_data, real);
+}
+
+static void
+consider_all (Chooser *self, const GPtrArray *mentions, gboolean is_final)
+{
+  for (guint i = 0; i < mentions->len; i++)
+    consider (self, mentions->pdata[i], is_final);
+}
+
+/* A script that is chosen may name further paths, and make others certain. So nothing is offered
+ * until all have been read.
+ *
+ * Returns: whether that has added an input */
+static gboolean
+consider_mentions (Chooser *self, gboolean is_final)
+{
+  InfInputNames *names = self->names;
+  guint n_before = self->chosen->len;
+
+  inf_input_names_read_calls (names, gets_file, self);
+  for (guint i = 0; i < MAX_READINGS; i++)
+    {
+      self->n_scripts = 0;
+      consider_all (self, inf_input_names_get_mentions (names), FALSE);
+      consider_all (self, inf_input_names_get_guesses (names), FALSE);
+      if (!inf_input_names_read_calls (names, gets_file, self))
+        break;
+    }
+  if (!is_final)
+    return self->chosen->len > n_before;
+
+  if (self->software)
+    mention_findings (self);
+  self->n_scripts = 0;
+  g_ptr_array_set_size (self->aliases, 0);
+  consider_all (self, inf_input_names_get_mentions (names), TRUE);
+  consider_all (self, inf_input_names_get_guesses (names), TRUE);
+  return self->chosen->len > n_before;
 }
 
 static gboolean
@@ -866,7 +918,7 @@ assume_answers (InfJobFindings *findings, const GPtrArray *offers)
 
       if (offer->is_approved || offer->kind == INF_OFFER_DESTINATION)
         continue;
-      if (inf_offer_view_may_be_left_out (offer))
+      if (inf_offer_view_is_private (offer))
         append_path (&findings->sent_private, offer->path);
       else if (offer->kind == INF_OFFER_INSTALLATION)
         append_path (&findings->installations, offer->path);

@@ -2,9 +2,9 @@
 
 #include "common/inf-error.h"
 #include "common/inf-hint.h"
+#include "grid/detect/inf-script-survey.h"
 #include "grid/submit/job/inf-defaults.h"
 #include "libinfinity/spec/inf-directives.h"
-#include "libinfinity/spec/inf-job-script.h"
 #include "libinfinity/spec/inf-script-text.h"
 
 /* Gives a retry the directives that its job script has now.
@@ -199,6 +199,9 @@ inf_script_changes_apply (InfJobSpec *spec, const char *old_path, const InfJobLi
   if (!inf_directives_are_equal (old_text, text)
       && !apply_directives (spec, old_text, text, name, limits, error))
     return FALSE;
-  return inf_job_script_apply_launches (spec, spec->program, error)
+  g_autoptr (InfJobFindings) findings = inf_job_findings_new ();
+  g_autoptr (InfScriptSurvey) survey = inf_script_survey_new (spec, findings);
+  spec->step_slots = survey->launches.step_slots;
+  return inf_script_problems_check (survey->launches.problems, error)
          && inf_job_spec_validate (spec, error);
 }

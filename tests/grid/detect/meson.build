@@ -1,8 +1,11 @@
-foreach name : ['inf-hash-cache', 'inf-learned-software', 'inf-replay', 'inf-script-scan']
+foreach name : ['inf-hash-cache', 'inf-learned-software', 'inf-replay', 'inf-script-scan',
+                'inf-script-survey']
   test(name,
     executable('test-' + name, 'test-' + name + '.c', dependencies: grid_detect_dep),
     suite: 'unit', protocol: 'tap', env: software_test_env, depends: infinity_sandbox)
 endforeach
+
+subdir('script')
 
 finder_test = executable('test-inf-software-finder', 'test-inf-software-finder.c',
   dependencies: grid_detect_dep)

@@ -608,8 +608,8 @@ assert_job (const char *program, guint n_ranks, const char *local_program, const
 
   spec->image = g_strdup (image_path);
   spec->ranks = n_ranks;
-  inf_record_unref (inf_image_find_for_job (spec, NULL, (const char *[]){ local_program, NULL },
-                                            cache, NULL, &error));
+  inf_record_unref (inf_image_find_for_job (
+      spec, NULL, NULL, (const char *[]){ local_program, NULL }, cache, NULL, &error));
   if (message)
     g_assert_nonnull (strstr (error->message, message));
   else

@@ -17,29 +17,6 @@ write_file (const char *name, const char *text)
   g_assert_true (g_file_set_contents (path, text, -1, NULL));
 }
 
-/* Checks @command_line as a job that has the test's directory as its input.
- *
- * Returns: (transfer full) (nullable): the error message, or %NULL if the job is accepted */
-static char *
-check_job (const char *command_line)
-{
-  g_autoptr (GError) error = NULL;
-  g_auto (GStrv) words = NULL;
-
-  g_assert_true (g_shell_parse_argv (command_line, NULL, &words, NULL));
-  g_autofree char *program = g_str_has_prefix (words[0], "./")
-                                 ? g_canonicalize_filename (words[0], dir)
-                                 : g_strdup (words[0]);
-  g_autoptr (InfJobSpec) spec = inf_job_spec_from_dictionary (
-      g_variant_new_parsed ("{'program': <%s>, 'args': <%^as>, 'inputs': <[('.', %s)]>}", program,
-                            words + 1, dir),
-      NULL);
-  if (inf_job_script_check_job (spec, NULL, &error))
-    return NULL;
-  g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
-  return g_strdup (error->message);
-}
-
 static gboolean
 is_script (const char *lines)
 {
@@ -47,7 +24,7 @@ is_script (const char *lines)
   g_autofree char *path = g_build_filename (dir, "job.sh", NULL);
 
   write_file ("job.sh", text);
-  return inf_job_script_recognize (path);
+  return inf_job_script_classify (path) == INF_SCRIPT_WITH_DIRECTIVES;
 }
 
 /* @given: the user's own keys
@@ -133,16 +110,6 @@ test_syntax (void)
     { "#INFINITY --gpus 2", "", "*gpus: <2>*" },
     { "#SBATCH --gres=gpu:10", "'ignore-gpus': <true>", "*}Ignored in job.sh: --gres." },
     { "#INFINITY --gpus 0", "", "*--gpus 0 works only on the command line*" },
-    { "srun -n 1 --gres gpu:1 $APP", "",
-      "'job.sh' calls srun with --gres*before the script's name*" },
-    { "srun -n $N --time=$T a", "", "'job.sh' calls srun, which would fail: --time is not*" },
-    { "srun -n 1 a : -n 1 b", "", "*calls srun, which would fail: several programs*" },
-    { "srun -c$C -m $M --$X -t 1 a; srun $A -t 1; srun a -t 1; if b; then srun -t 1 a; fi", "",
-      "*batch: <true>}" },
-    { "srun sh -c :; debug() { srun -t 1 a; }", "", "*batch: <true>}" },
-    { "[ -n \"$A\" ] && { echo; srun -t 1 a; }", "", "*batch: <true>}" },
-    { "srun --gpus=1 a", "'ignore-gpus': <true>", "*batch: <true>*" },
-    { "srun --gpus=$N a; srun -G0 a --gpus=1; if b; then srun -G1 a; fi", "", "*batch: <true>}" },
     { "#SBATCH --signal=R:USR1@60\n#SBATCH --signal=RB:USR1 --signal=br:10", "",
       "*signal: <br:10>}" },
     { "#SBATCH -o new/", "", "*'new/' is a directory*" },
@@ -176,26 +143,6 @@ test_units_and_counts (void)
       "*slots: <2>, inputs*exclusive: <true>, ranks-per-node: <2>}" },
     { "#SBATCH --exclusive", "'slots': <@u 2>", "*batch: <true>}" },
     { "#SBATCH --exclusive=user", "", "*batch: <true>}Ignored*" },
-  };
-
-  assert_cases (cases, G_N_ELEMENTS (cases));
-}
-
-static void
-test_step_slots (void)
-{
-  static const char *const cases[][3] = {
-    { "srun -J a -N 2 -n 8 ./a -n 99; time mpirun -np 4 ./b", "", "*step-slots: <8>}" },
-    { "#SBATCH -c 4\nsrun --ntasks=3 a; srun -n9 -c1 a", "", "*step-slots: <12>}" },
-    { "#SBATCH -c 4\nexport SRUN_CPUS_PER_TASK=$N; srun -n 3 a", "", "*step-slots: <3>}" },
-    { "mpirun --mca a b -x C -n 2 a -n 9 : -np 3 b", "", "*step-slots: <5>}" },
-    { "srun -c 32 a", "", "*step-slots: <32>}" },
-    { "srun -N 2 --ntasks-per-node=32 a", "", "*step-slots: <64>}" },
-    { "srun -n $N --ntasks-per-node=32 -c 2 a; [ $N ] && srun -c 32 a", "", "*step-slots: <2>}" },
-    { "srun -n $N a; srun -n 2$N a; srun -l a -n 9; srun -O -n 9 a", "", "*batch: <true>}" },
-    { "mpirun -n 9 --oversubscribe a; mpirun --map-by :OVERSUBSCRIBE -n 9 a", "",
-      "*batch: <true>}" },
-    { "export OMPI_MCA_rmaps_base_oversubscribe=1; mpirun -n 9 a", "", "*batch: <true>}" },
   };
 
   assert_cases (cases, G_N_ELEMENTS (cases));
@@ -253,8 +200,6 @@ test_refusals (void)
     { "#SBATCH -n 1\r", "", "job.sh:2: *Windows line endings*" },
     { "#SBATCH -o /", "", "job.sh:2: --output: *" },
     { "#SBATCH --export=A=1,2", "", "job.sh:2: --export: *not '2'" },
-    { "#SBATCH -D /scratch", "", "job.sh: --chdir: the job does not get *" },
-    { "#SBATCH -D ..", "", "job.sh: --chdir: the job does not get *" },
     { "#SBATCH --signal=B:FROB", "", "job.sh:2: --signal: *" },
     { "#SBATCH --gres=tmp:1G", "'ignore-gpus': <true>", "job.sh:2: --gres: *whole GPU" },
     { "#SBATCH -N 2 -n 9 --ntasks-per-node 4", "", "job.sh: 9 tasks need 3 nodes*" },
@@ -288,118 +233,6 @@ test_script_is_not_trusted (void)
   g_assert_no_errno (symlink ("/etc", link));
   for (guint i = 0; i < G_N_ELEMENTS (lines); i++)
     assert_cases (&(const char *const[3]){ lines[i], "", "job.sh:2: *a script can*" }, 1);
-}
-
-static void
-test_finds_calls (void)
-{
-  static const char *const scripts[] = {
-    "cd . && /usr/bin/mpirun.openmpi ./a",
-    "if true; then A=1 time -p timeout 60s mpirun ./a; fi",
-    "for i in 1 2; do exec env A=b 'mpirun' ./a | tee log; done",
-    "echo \"it's $(mpirun ./a)\"",
-    "x=`srun ./a`",
-    "(cd .; mpiexec ./a) &",
-    "go() { mpirun ./a; }",
-    "case $1 in\n a|b) true ;;\n *) mpirun ./a ;;\nesac",
-    "cat <<-'END'\n\tdon't\n\tEND\nmpirun ./a",
-    "echo $((1 << 2)) ${#x} $# # don't\nmpirun ./a",
-    "bash -eo pipefail -c 'mpirun ./a'",
-    "source inner.sh",
-    "./inner.sh",
-  };
-
-  write_file ("inner.sh", "mpirun ./a\n");
-  for (guint i = 0; i < G_N_ELEMENTS (scripts); i++)
-    if (!is_script (scripts[i]))
-      g_test_fail_printf ("not recognized: %s", scripts[i]);
-}
-
-static void
-test_accepts_mere_mentions (void)
-{
-  static const char *const scripts[] = {
-    "# mpirun ./a\n./a # ; mpirun ./a",
-    "##SBATCH -n 4\n# SBATCH -n 4\n#SBATCH lines are not needed",
-    "echo mpirun ./a; echo 'x; mpirun ./a' \"x\nmpirun ./a\" x\\; mpirun ./a",
-    "echo a \\\n mpirun ./a",
-    "cat >next.sh <<END\n#SBATCH -n 4\nmpirun ./a\nEND",
-    "which mpirun; command -v srun; type mpiexec; mpirun --version",
-    "case $1 in\n mpirun|mpiexec) true ;;\n (srun) true ;;\nesac",
-    "launchers=(mpirun -n 2\n srun)",
-    "./a >&2 mpirun x; ./mpirun-like x; ./mpirun.sh x",
-    "[ -n \"$OMPI_COMM_WORLD_RANK\" ] || exec mpirun -n 4 \"$0\"",
-    "./job.sh",
-  };
-
-  for (guint i = 0; i < G_N_ELEMENTS (scripts); i++)
-    if (is_script (scripts[i]))
-      g_test_fail_printf ("taken for a job script: %s", scripts[i]);
-}
-
-static void
-test_command_lines (void)
-{
-  static const char *const refused[][2] = {
-    { "mpirun -np 4 ./a", "mpirun cannot run in this job*" },
-    { "/bin/sh -c 'cd x; env mpiexec -n 2 ./a'", "mpiexec cannot run in this job*" },
-    { "bash -x batch.sh", "*'infinity submit batch.sh'" },
-    { "./batch.py", "*'infinity submit batch.py'" },
-    { "./chain.sh", "'chain.sh' calls sbatch*" },
-    { "./pbs.sh", "'pbs.sh' has #PBS lines*" },
-  };
-
-  write_file ("batch.sh", "#SBATCH -n 4\nsrun ./a\n");
-  write_file ("batch.py", "#!/usr/bin/python3\n#SBATCH -t 5\nprint()\n");
-  write_file ("plain.py", "#!/usr/bin/python3\nmpirun = 1\n");
-  write_file ("chain.sh", "./a; sbatch $0\n");
-  write_file ("pbs.sh", "#PBS -l nodes=2\nmpirun ./a\n");
-  for (guint i = 0; i < G_N_ELEMENTS (refused); i++)
-    {
-      g_autofree char *message = check_job (refused[i][0]);
-
-      if (!message || !g_pattern_match_simple (refused[i][1], message))
-        g_test_fail_printf ("%s: %s", refused[i][0], message ?: "accepted");
-    }
-  g_assert_null (check_job ("./plain.py"));
-  g_assert_null (check_job ("/bin/echo mpirun ./a"));
-  g_assert_null (check_job ("/bin/cat batch.sh"));
-}
-
-/* The lexer must handle arbitrary text. */
-static void
-test_survives_noise (void)
-{
-  static const char *const pieces[] = { "$(",          ")",
-                                        "(",           "`",
-                                        "\"",          "'",
-                                        "\\",          "<<",
-                                        "<",           "&",
-                                        ">",           ";;",
-                                        "\n",          " ",
-                                        "case a in ",  "esac",
-                                        "${",          "$((",
-                                        "#",           "=",
-                                        "mpirun",      "-n",
-                                        "--mca",       "sh -c",
-                                        "\n#SBATCH -", "\n#INFINITY -",
-                                        "\xff",        "|" };
-  g_autoptr (GRand) rand = g_rand_new_with_seed (1);
-
-  for (guint i = 0; i < 2000; i++)
-    {
-      g_autoptr (GString) text = g_string_new (NULL);
-
-      for (guint n = 0; n < i % 50; n++)
-        g_string_append (text, pieces[g_rand_int_range (rand, 0, G_N_ELEMENTS (pieces))]);
-      g_autofree char *path = g_build_filename (dir, "job.sh", NULL);
-      g_assert_true (
-          g_file_set_contents_full (path, text->str, -1, G_FILE_SET_CONTENTS_NONE, 0600, NULL));
-      g_autofree char *message = check_job ("./job.sh");
-      g_autoptr (InfJobSpec) spec = inf_job_spec_new (INF_PROGRAM_OWN, path);
-      inf_job_script_apply (spec, path, NULL, NULL);
-      g_assert_true (!message || g_utf8_validate (message, -1, NULL));
-    }
 }
 
 static void
@@ -460,7 +293,7 @@ test_other_forms_of_text (void)
       g_autoptr (GError) error = NULL;
 
       g_assert_true (g_file_set_contents (path, data, (gssize)size_bytes, NULL));
-      g_assert_true (inf_job_script_recognize (path));
+      g_assert_true (inf_job_script_classify (path) == INF_SCRIPT_WITH_DIRECTIVES);
       inf_job_script_apply (spec, path, NULL, &error);
       const char *result = error ? error->message : "accepted";
       if (!g_pattern_match_simple (cases[i][2], result))
@@ -476,15 +309,10 @@ main (int argc, char **argv)
   dir = g_dir_make_tmp ("inf-batch-XXXXXX", NULL);
   g_test_add_func ("/job-script/syntax", test_syntax);
   g_test_add_func ("/job-script/units-and-counts", test_units_and_counts);
-  g_test_add_func ("/job-script/step-slots", test_step_slots);
   g_test_add_func ("/job-script/user-overrides", test_user_overrides);
   g_test_add_func ("/job-script/own-options", test_own_options);
   g_test_add_func ("/job-script/refusals", test_refusals);
   g_test_add_func ("/job-script/script-is-not-trusted", test_script_is_not_trusted);
-  g_test_add_func ("/job-script/finds-calls", test_finds_calls);
-  g_test_add_func ("/job-script/accepts-mentions", test_accepts_mere_mentions);
-  g_test_add_func ("/job-script/command-lines", test_command_lines);
-  g_test_add_func ("/job-script/noise", test_survives_noise);
   g_test_add_func ("/job-script/look-alikes", test_look_alikes);
   g_test_add_func ("/job-script/other-forms-of-text", test_other_forms_of_text);
   int status = g_test_run ();
