@@ -90,24 +90,5 @@ inf_exit_from_job (const InfJobView *job)
 {
   if (job->state == INF_JOB_DONE)
     return job->delivery == INF_DELIVERY_INCOMPLETE ? INF_EXIT_INFINITY_FAILED : INF_EXIT_SUCCESS;
-  switch (job->cause ? job->cause->code : INF_CAUSE_NONE)
-    {
-    case INF_CAUSE_EXITED:
-    case INF_CAUSE_BAD_DATA:
-    case INF_CAUSE_IO_ERROR:
-    case INF_CAUSE_STEP_FAILED:
-      return job->cause->status;
-    case INF_CAUSE_KILLED:
-      return 128 + job->cause->signal;
-    case INF_CAUSE_INCOMPATIBLE_PROGRAM:
-      return INF_EXIT_NOT_EXECUTABLE;
-    case INF_CAUSE_TASKS_FAILED:
-    case INF_CAUSE_TOO_MANY_FAILS:
-    case INF_CAUSE_FIRST_TASKS_FAILED:
-      return INF_EXIT_TASKS_FAILED;
-    case INF_CAUSE_TIME_LIMIT:
-      return INF_EXIT_TIME_LIMIT;
-    default:
-      return INF_EXIT_INFINITY_FAILED;
-    }
+  return inf_job_exit_from_cause (job->cause);
 }

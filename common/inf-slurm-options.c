@@ -330,6 +330,20 @@ parse_name (InfSlurmReader *reader, const char *value)
 }
 
 static bool
+parse_mail_type (InfSlurmReader *reader, const char *value)
+{
+  reader->options.mail_type = value;
+  return true;
+}
+
+static bool
+parse_mail_user (InfSlurmReader *reader, const char *value)
+{
+  reader->options.mail_user = value;
+  return true;
+}
+
+static bool
 parse_dir (InfSlurmReader *reader, const char *value)
 {
   return store_text (reader, value, &reader->options.dir);
@@ -569,8 +583,10 @@ const InfSlurmOption inf_slurm_options[] = {
   { { "time-min", 0, VALUE },            { IGNORED, IGNORED, REFUSED } },
   { { "kill-on-invalid-dep", 0, VALUE }, { IGNORED, IGNORED, REFUSED } },
   { { "comment", 0, VALUE },             { IGNORED, IGNORED, REFUSED } },
-  { { "mail-type", 0, VALUE },           { IGNORED, IGNORED, REFUSED } },
-  { { "mail-user", 0, VALUE },           { IGNORED, IGNORED, REFUSED } },
+  { { "mail-type", 0, VALUE },           { YES,     IGNORED, REFUSED }, parse_mail_type,
+    .note = "any type but `NONE` runs your [notification command](switch-off.md#get-a-message-when-a-job-ends) at the end" },
+  { { "mail-user", 0, VALUE },           { YES,     IGNORED, REFUSED }, parse_mail_user,
+    .note = "likewise; the address is not used" },
   { { "profile", 0, VALUE },             { IGNORED, IGNORED, REFUSED } },
   { { "acctg-freq", 0, VALUE },          { IGNORED, IGNORED, REFUSED } },
 

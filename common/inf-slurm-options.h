@@ -70,6 +70,8 @@ typedef struct
   uint64_t memory_per_gpu_bytes;
 
   const char *partition; /* has no effect, but may show that a script expects a GPU */
+  const char *mail_type;
+  const char *mail_user;
   const char *name;
   const char *dir;
   const char *exported;

@@ -3,6 +3,7 @@
 #include "common/inf-dir.h"
 #include "common/inf-fd.h"
 #include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-output-names.h"
 #include "results/inf-result-file.h"
 
 #include <errno.h>
@@ -131,40 +132,22 @@ inf_destination_has_entry (const InfDestination *self, const InfTreeEntry *entry
   return inf_result_file_check (self->fd, &local, copy) == INF_RESULT_VERIFIED;
 }
 
-/* Returns whether a folder has an entry @name, or gets one from an output.
- * @folder_length: how much of @path names that folder, including its slash */
+/* Returns whether the destination has an entry at @path, or gets one from an output. */
 static gboolean
-will_have (const InfDestination *self, const char *path, int folder_length, const char *name)
+will_have (const char *path, gconstpointer destination)
 {
-  g_autofree char *child = g_strdup_printf ("%.*s%s", folder_length, path, name);
+  const InfDestination *self = destination;
   struct stat info;
 
-  if (g_hash_table_contains (self->planned, child))
+  if (g_hash_table_contains (self->planned, path))
     return TRUE;
-  return fstatat (self->fd, child, &info, AT_SYMLINK_NOFOLLOW) == 0;
-}
-
-static gboolean
-will_be_repository (const InfDestination *self, const char *path, int folder_length)
-{
-  if (!will_have (self, path, folder_length, "HEAD"))
-    return FALSE;
-  /* The file "commondir" says that "refs" is elsewhere. */
-  return will_have (self, path, folder_length, "refs")
-         || will_have (self, path, folder_length, "commondir");
+  return fstatat (self->fd, path, &info, AT_SYMLINK_NOFOLLOW) == 0;
 }
 
 /* Returns whether Git would take a parent of @path for a repository, once all outputs are written.
- * A repository needs no special name, and its configuration can run commands. */
+ */
 gboolean
 inf_destination_will_be_in_repository (const InfDestination *self, const char *path)
 {
-  for (int i = 0; path[i]; i++)
-    {
-      gboolean starts_component = i == 0 || path[i - 1] == '/';
-
-      if (starts_component && will_be_repository (self, path, i))
-        return TRUE;
-    }
-  return FALSE;
+  return inf_output_path_is_in_repository (path, will_have, self);
 }

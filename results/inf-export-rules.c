@@ -1,6 +1,7 @@
 #include "results/inf-export-rules.h"
 
 #include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-output-names.h"
 #include "libinfinity/spec/inf-private-files.h"
 #include "libinfinity/spec/inf-tools.h"
 #include "libinfinity/spec/inf-workflow-files.h"
@@ -112,18 +113,6 @@ is_interpreted (const InfExportFacts *facts)
   return g_str_equal (script, suffix);
 }
 
-/* Tools run code from these files as soon as the user starts them in the folder. */
-static gboolean
-has_refused_name (const char *path)
-{
-  g_auto (GStrv) components = g_strsplit (path, "/", -1);
-
-  for (char **name = components; *name; name++)
-    if (inf_file_name_is_version_control (*name) || inf_tools_match (INF_TOOL_NEVER_COPIED, *name))
-      return TRUE;
-  return FALSE;
-}
-
 /* Returns whether a path leads to the part of a tool's metadata folder in which the tool keeps
  * software or settings that it runs.
  * @names: the components of the path, from the metadata folder on */
@@ -215,19 +204,6 @@ is_in_unsent_folder (const InfExportFacts *facts)
   return TRUE;
 }
 
-/* Returns whether @path has a name that turns its folder into a venv, a conda environment, a node's
- * state directory or a project. That changes what later jobs send. */
-static gboolean
-changes_folder_kind (const char *path)
-{
-  g_auto (GStrv) components = g_strsplit (path, "/", -1);
-
-  for (char **name = components; *name; name++)
-    if (inf_tools_match (INF_TOOL_FOLDER_MARKERS, *name))
-      return TRUE;
-  return FALSE;
-}
-
 static Output
 classify (const InfExportFacts *facts, gboolean is_record)
 {
@@ -265,7 +241,7 @@ is_outside_jobs_folders (const InfExportFacts *facts)
 static gboolean
 is_refused (const InfExportFacts *facts)
 {
-  return facts->will_be_in_repository || has_refused_name (facts->path);
+  return facts->will_be_in_repository || inf_output_path_is_refused (facts->path);
 }
 
 static gboolean
@@ -287,7 +263,7 @@ find_reason_to_withhold (const Output *output)
     return INF_REASON_CACHE_STAMP;
   if (output->is_named)
     return INF_REASON_USUAL;
-  if (changes_folder_kind (facts->path))
+  if (inf_output_path_changes_folder_kind (facts->path))
     return INF_REASON_FOLDER_MARKER;
 
   /* The rest can do harm only among the user's existing files. */
@@ -627,7 +603,8 @@ may_be_offered (const InfExportFacts *facts)
     return FALSE;
   if (inf_tools_match (INF_TOOL_SOURCES, facts->path))
     return FALSE;
-  if (is_refused (facts) || changes_folder_kind (facts->path) || facts->lacks_cache_stamp)
+  if (is_refused (facts) || inf_output_path_changes_folder_kind (facts->path)
+      || facts->lacks_cache_stamp)
     return FALSE;
   if (facts->local_is_working_link || facts->local_is_enabled_link || facts->local_is_disabled_link)
     return FALSE;

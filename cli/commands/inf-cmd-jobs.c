@@ -46,7 +46,6 @@ static char *opt_tail;
 static gboolean opt_failed;
 static gboolean opt_csv;
 static gboolean opt_send_missing;
-static char *opt_host;
 static InfRecordOptions limit_options = { &inf_job_limits_type };
 
 /* The list shows a job's condition as its state, but infinityd selects only by the state. */
@@ -966,60 +965,6 @@ run_retry (char **arguments, GError **error)
   return retry_job (jobs, name, limits, TRUE, error);
 }
 
-static const InfColumn file_columns[] = {
-  { "name", "FILE", INF_CELL_TEXT },
-  { "size-bytes", "SIZE", INF_CELL_SIZE },
-  { "host", "HOST", INF_CELL_TEXT, .rank = 1 },
-  { .row_type = &inf_job_file_view_type },
-};
-
-static int
-run_ls (char **arguments, GError **error)
-{
-  g_autoptr (GVariant) files = NULL;
-  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
-
-  if (!jobs || !inf_dbus_jobs1_call_list_files_sync (jobs, arguments[0], &files, NULL, error))
-    return INF_EXIT_FAILURE;
-  return inf_list_print (file_columns, "name", files, "The job has no files yet.", error);
-}
-
-static gboolean
-write_all (const char *data, gsize size, GError **error)
-{
-  if (inf_terminal_write (data, size))
-    return TRUE;
-  int saved = errno;
-  g_set_error (error, G_FILE_ERROR, g_file_error_from_errno (saved),
-               "cannot write to standard output: %s", g_strerror (saved));
-  return FALSE;
-}
-
-static int
-run_get (char **arguments, GError **error)
-{
-  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
-  const char *path = arguments[1];
-  guint64 offset = 0;
-  gsize size = 1;
-
-  if (!jobs)
-    return INF_EXIT_FAILURE;
-  while (size > 0)
-    {
-      g_autoptr (GVariant) data = NULL;
-
-      if (!inf_dbus_jobs1_call_read_file_sync (jobs, arguments[0], opt_host ? opt_host : "", path,
-                                               offset, &data, NULL, error))
-        return INF_EXIT_FAILURE;
-      const char *part = g_variant_get_fixed_array (data, &size, 1);
-      if (size > 0 && !write_all (part, size, error))
-        return INF_EXIT_IO;
-      offset += size;
-    }
-  return INF_EXIT_SUCCESS;
-}
-
 static int
 remove_old (InfDBusJobs1 *jobs, gint64 before_unix_us, GError **error)
 {
@@ -1169,11 +1114,6 @@ static const GOptionEntry retry_options[] = {
     NULL },
   G_OPTION_ENTRY_NULL,
 };
-static const GOptionEntry get_options[] = {
-  { "host", 0, 0, G_OPTION_ARG_STRING, &opt_host,
-    "Read the file from host NAME (default: the first host that has it)", "NAME" },
-  G_OPTION_ENTRY_NULL,
-};
 static const GOptionEntry wait_options[] = {
   INF_JSON_ENTRY,
   { "quiet", 'q', 0, G_OPTION_ARG_NONE, &inf_list_options.is_quiet,
@@ -1254,23 +1194,6 @@ const InfCommand inf_commands_jobs[] = {
     .max_arguments = 2,
     .words = INF_WORDS_JOBS,
     .run = run_extend },
-  { .name = "job ls",
-    .arguments = "JOB",
-    .summary = "List the files of a running job",
-    .examples = "infinity job ls melt-1",
-    .options = inf_list_entries,
-    JOB_ARGUMENT,
-    .columns = file_columns,
-    .run = run_ls },
-  { .name = "job get",
-    .arguments = "JOB FILE",
-    .summary = "Print a file from a running job",
-    .examples = "infinity job get melt-1 solver.log | tail",
-    .options = get_options,
-    .min_arguments = 2,
-    .max_arguments = 2,
-    .words = INF_WORDS_JOBS,
-    .run = run_get },
   { .name = "job exec",
     .arguments = "JOB COMMAND [ARG…]",
     .summary = "Run a command in a running job",

@@ -55,6 +55,28 @@ open_in_browser (const char *address)
          && g_app_info_launch (browser, &files, NULL, NULL);
 }
 
+/* Returns: (transfer full) (nullable): the command that makes @address work on the machine from
+ *   which the user has logged in, if it needs one */
+static char *
+format_tunnel (const char *address)
+{
+  /* The client's address and port, then the server's. */
+  g_auto (GStrv) connection = g_strsplit (g_getenv ("SSH_CONNECTION") ?: "", " ", -1);
+  g_autoptr (GUri) uri = g_uri_parse (address, G_URI_FLAGS_NONE, NULL);
+
+  if (g_strv_length (connection) != 4 || !uri)
+    return NULL;
+  if (!g_str_has_suffix (g_uri_get_host (uri), ".localhost"))
+    return NULL;
+  int port = g_uri_get_port (uri);
+  GString *command = g_string_new (NULL);
+  g_string_printf (command, "ssh -N -L %d:127.0.0.1:%d", port, port);
+  if (!g_str_equal (connection[3], "22"))
+    g_string_append_printf (command, " -p %s", connection[3]);
+  g_string_append_printf (command, " %s@%s", g_get_user_name (), connection[2]);
+  return g_string_free (command, FALSE);
+}
+
 static int
 run_web (char **arguments, GError **error)
 {
@@ -65,6 +87,12 @@ run_web (char **arguments, GError **error)
       || !require_address (address, error))
     return INF_EXIT_FAILURE;
   print_fingerprint (inf_dbus_web1_get_fingerprint (web));
+  g_autofree char *tunnel = format_tunnel (address);
+  if (tunnel)
+    inf_terminal_message ("To use your own computer's browser, first run this there, and leave it "
+                          "running:\n"
+                          "  %s",
+                          tunnel);
   if (has_display () && open_in_browser (address))
     inf_terminal_message (
         "If the page does not open, enter this address in a browser within one minute:");
@@ -155,7 +183,8 @@ static const GOptionEntry address_options[] = {
 const InfCommand inf_commands_web[] = {
   { .name = "web",
     .summary = "Open this node's web page in a browser",
-    .details = "Also prints the login address, in case no browser can be started.",
+    .details = "Also prints the login address, in case no browser can be started. Over SSH, "
+               "it prints the command that forwards the page to your own computer.",
     .examples = "infinity web",
     .run = run_web },
   { .name = "web token",

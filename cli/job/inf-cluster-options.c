@@ -46,7 +46,7 @@ const InfForeignOption inf_cluster_options[] = {
   { "exclusive", .advice = "use --slots all, or '#SBATCH --exclusive' in a job script" },
   { "multi-prog app", .advice = "write the programs as '-n 1 ./a : -n 7 ./b'" },
   { "wrap", .advice = "name the program after the options" },
-  { "mail-type mail-user", .advice = "run 'infinity job wait JOB', then send the mail" },
+  { "mail-type mail-user", .advice = "use --notify" },
   { "prefix prtemca pmixmca",
     .advice = "Infinity starts Open MPI on the hosts itself; remove the option" },
   { NULL },

@@ -253,7 +253,8 @@ add_own_paths (const InfJobOptions *options, InfJobSpec *spec)
   } singles[] = { { "image", spec->image },
                   { "to", spec->to },
                   { "each", spec->each },
-                  { "each-line", spec->each_line } };
+                  { "each-line", spec->each_line },
+                  { "each-row", spec->each_row } };
 
   for (guint i = 0; i < G_N_ELEMENTS (singles); i++)
     if (singles[i].path && inf_record_options_get (&options->fields, singles[i].option))

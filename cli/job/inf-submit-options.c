@@ -455,6 +455,31 @@ apply_hosts (const InfJobOptions *options, InfJobSpec *spec, GError **error)
   return hosts != NULL;
 }
 
+/* An option that lists the tasks replaces the list in a job file. */
+static void
+clear_replaced_tasks (const InfJobOptions *options, InfJobSpec *spec)
+{
+  gboolean lists_tasks = is_given (options, "each") || is_given (options, "each-line")
+                         || is_given (options, "each-row") || is_given (options, "sweep");
+
+  if (!lists_tasks)
+    return;
+  g_clear_pointer (&spec->each, g_free);
+  g_clear_pointer (&spec->each_line, g_free);
+  g_clear_pointer (&spec->each_row, g_free);
+  inf_set_strv (&spec->sweep, g_new0 (char *, 1));
+}
+
+static void
+point_to_each_row (const InfJobSpec *spec)
+{
+  g_autofree char *path = g_ascii_strdown (spec->each_line ?: "", -1);
+
+  if (g_str_has_suffix (path, ".csv") || g_str_has_suffix (path, ".tsv"))
+    inf_terminal_message ("--each-line makes a task of every line, even of a header. To pass a "
+                          "table's cells by name, use --each-row.");
+}
+
 /**
  * inf_job_options_apply:
  * @spec: has the job's programs, and the values from its job file, if any
@@ -470,11 +495,7 @@ inf_job_options_apply (const InfJobOptions *options, InfJobSpec *spec, GError **
   g_auto (GStrv) env = g_strdupv (spec->env);
 
   g_strv_builder_addv (with, (const char **)spec->with);
-  if (is_given (options, "each") || is_given (options, "each-line"))
-    {
-      g_clear_pointer (&spec->each, g_free);
-      g_clear_pointer (&spec->each_line, g_free);
-    }
+  clear_replaced_tasks (options, spec);
   if (!check_exclusive (options, "time-limit", "time", options->slurm_time != NULL, error)
       || !check_exclusive (options, "memory", "mem", options->slurm_memory != NULL, error)
       || !check_exclusive (options, "host", "hostfile", options->hostfile != NULL, error)
@@ -498,6 +519,7 @@ inf_job_options_apply (const InfJobOptions *options, InfJobSpec *spec, GError **
     }
   else if (is_given (options, "ranks"))
     spec->all_slots = FALSE;
+  point_to_each_row (spec);
   spec->wait_for_hosts |= options->is_waiting;
   if (options->partition && !options->gpus && inf_job_gpus_is_partition (options->partition))
     inf_terminal_message (

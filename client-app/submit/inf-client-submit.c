@@ -789,6 +789,8 @@ inf_client_submit_init (InfClientSubmit *self)
   inf_form_row_add_choice (self->run_row, "each", _ ("For Each File"));
   inf_form_row_add_choice (self->run_row, "array", _ ("For Each Number"));
   inf_form_row_add_choice (self->run_row, "each-line", _ ("For Each Line"));
+  inf_form_row_add_choice (self->run_row, "each-row", _ ("For Each Row"));
+  inf_form_row_add_choice (self->run_row, "sweep", _ ("As a Sweep"));
   inf_form_row_add_choice (self->run_row, "workflow", _ ("As a Workflow"));
   g_object_set (self->run_row, "draft", self->draft, NULL);
   inf_accessible_follow_stack (GTK_WIDGET (self->stack));

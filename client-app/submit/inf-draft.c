@@ -9,6 +9,7 @@
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-job-script.h"
 #include "libinfinity/spec/inf-project-folder.h"
+#include "libinfinity/spec/inf-sweep.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
@@ -25,9 +26,10 @@ static guint script_chosen_signal;
 /* Every field of the job spec is a setting, whose text is converted by inf-draft-field.c, except
  * these. */
 static const char *const not_settings[]
-    = { "program",  "kind",         "inputs",       "all-slots", "replace",      "working-dir",
-        "home-dir", "activate",     "software-env", "tool-env",  "needs-stdin",  "attached",
-        "workflow", "strict-umask", "withheld-env", "umask",     "search-paths", NULL };
+    = { "program",     "kind",         "inputs",          "all-slots",    "replace",
+        "working-dir", "home-dir",     "activate",        "software-env", "tool-env",
+        "needs-stdin", "attached",     "workflow",        "strict-umask", "withheld-env",
+        "umask",       "search-paths", "parameter-names", "rows",         NULL };
 /* A loaded job keeps these, which say who chose its files. The user can neither see nor reset them.
  */
 static const char *const kept_settings[]
@@ -39,9 +41,11 @@ static const char *const basic_settings[]
     = { "args", "nodes",         "batch",       "step-slots",     "image-from-script",
         "gpus", "gpus-per-rank", "ignore-gpus", "ranks-per-node", NULL };
 /* The fields that name a path, besides the inputs and a task's parameters. */
-static const char *const path_fields[] = { "program", "activate", "to", "each", "each-line", NULL };
+static const char *const path_fields[]
+    = { "program", "activate", "to", "each", "each-line", "each-row", NULL };
 /* The choices of "run" that make an array. See uses_array_field(). */
-static const char *const array_fields[] = { "array", "each", "each-line", NULL };
+static const char *const array_fields[]
+    = { "array", "each", "each-line", "sweep", "each-row", NULL };
 /* The advanced settings that have a row: for every job, for programs, and for built-in tasks. */
 static const char *const common_rows[]
     = { "slots",   "memory-bytes", "hosts", "time-limit-us", "max-price-ucredits",
@@ -360,25 +364,46 @@ write_software (InfJobDraft *self, InfJobSpec *spec)
                g_strdup (_ ("Program not found. Check its name and the environment.")));
 }
 
+static const char *
+get_array_prompt (InfJobDraft *self)
+{
+  if (runs_as (self, "each-line"))
+    return _ ("Select a text file with a line for each task.");
+  if (runs_as (self, "each-row"))
+    return _ ("Select a table with a row for each task.");
+  if (runs_as (self, "sweep"))
+    return _ ("Enter the parameters and their values.");
+  return _ ("Enter the files or numbers to run the program for.");
+}
+
+static char *
+explain_sweep_error (const GError *error)
+{
+  if (g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE))
+    return g_strdup (_ ("There are too many combinations. Use fewer values."));
+  return g_strdup (_ ("Give each parameter its own name and its values, such as mass=1,2,5 or "
+                      "mass=0.1-1.0:0.1. Put spaces only between parameters."));
+}
+
 static void
 write_array (InfJobDraft *self, InfJobSpec *spec)
 {
   const char *field = inf_job_draft_get (self, "run");
   g_auto (InfArrayRange) range = { 0 };
+  g_autoptr (GError) error = NULL;
 
   if (uses_array_field (self, "array"))
     write_field (self, "array", spec);
-  if (!write_field (self, field, spec))
-    add_error (self, NULL,
-               g_strdup (runs_as (self, "each-line")
-                             ? _ ("Select a text file with a line for each task.")
-                             : _ ("Enter the files or numbers to run the program for.")));
+  if (!write_field (self, field, spec) || !inf_job_spec_is_array (spec))
+    add_error (self, NULL, g_strdup (get_array_prompt (self)));
   else if (spec->array
-           && !inf_array_range_parse_or_all (&range, spec->array,
-                                             spec->each || spec->each_line ? 1 : 0, NULL))
+           && !inf_array_range_parse_or_all (&range, spec->array, runs_as (self, "array") ? 0 : 1,
+                                             NULL))
     add_error (self, "array",
                g_strdup (_ ("Enter numbers such as 1,5,9, a range such as 1-100, or a range and "
                             "its step such as 0.1-1.0:0.1.")));
+  else if (spec->sweep[0] && !inf_sweep_check (spec->sweep, &error))
+    add_error (self, field, explain_sweep_error (error));
   else if (spec->each && *spec->each != '/' && !*inf_job_draft_get (self, "folder")
            && !*inf_job_draft_get (self, "working-dir"))
     add_error (self, field, g_strdup (_ ("Select a project folder, or enter a full path.")));
@@ -1290,7 +1315,7 @@ read_spec (InfJobDraft *self, const InfJobSpec *given, const char *notice)
       if (*text && inf_job_draft_is_array_field (field->name))
         set_value (self, "run", field->name);
     }
-  if (spec->array && (spec->each || spec->each_line))
+  if (spec->array && (spec->each || spec->each_line || inf_job_spec_has_parameters (spec)))
     set_value (self, "run-also", "array");
   for (guint i = 0; i < spec->inputs->len; i++)
     {

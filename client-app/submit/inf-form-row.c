@@ -14,7 +14,8 @@
  * InfFormRow:
  *
  * Edits one field of an #InfJobDraft, and shows its error. The "kind" is number, boolean, choice,
- * nodes, file or folder; any other kind gets a text entry, which is wide for a "command".
+ * nodes, file or folder; any other kind gets a text entry, which is below the title for "wide"
+ * and "command".
  * An empty number field shows "placeholder", and "zero-label" is shown instead of 0.
  */
 struct _InfFormRow
@@ -339,11 +340,13 @@ inf_form_row_constructed (GObject *object)
   G_OBJECT_CLASS (inf_form_row_parent_class)->constructed (object);
   self->control = create_control (self);
   gtk_widget_set_valign (self->control, GTK_ALIGN_CENTER);
-  if (!g_str_equal (self->kind, "command"))
-    adw_action_row_add_suffix (ADW_ACTION_ROW (self), self->control);
+  gboolean is_command = g_str_equal (self->kind, "command");
+  if (is_command || g_str_equal (self->kind, "wide"))
+    place_control_below (self);
   else
+    adw_action_row_add_suffix (ADW_ACTION_ROW (self), self->control);
+  if (is_command)
     {
-      place_control_below (self);
       self->select_button
           = g_object_new (GTK_TYPE_BUTTON, "icon-name", "document-open-symbolic", "has-frame",
                           FALSE, "valign", GTK_ALIGN_CENTER, "tooltip-text", _ ("Select…"), NULL);

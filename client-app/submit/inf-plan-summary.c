@@ -7,6 +7,7 @@
 #include "libinfinity/spec/inf-array-range.h"
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "libinfinity/spec/inf-decimal-range.h"
+#include "libinfinity/spec/inf-sweep.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
@@ -118,7 +119,7 @@ format_first_command (const InfJobSpec *spec, const char *value, guint number)
 
   inf_array_complete_args (first);
   for (char **arg = first->args; *arg; arg++)
-    inf_set_string (arg, inf_array_expand (*arg, value, number));
+    inf_set_string (arg, inf_array_expand_task (first, *arg, value, number));
   g_autoptr (GVariant) list = inf_field_get (field, first);
   g_autofree char *args = inf_job_field_format (field, list);
   return inf_job_field_join_command (basename (spec->program), args);
@@ -147,6 +148,17 @@ describe_decimals (const InfJobSpec *spec)
   return g_strdup_printf (_ ("First command: %s"), command);
 }
 
+/* @task_value: (nullable): that of the first task */
+static char *
+describe_parameters (const InfJobSpec *spec, const char *task_value)
+{
+  /* The numbers of `array` select another first task. */
+  if (!task_value || spec->array)
+    return NULL;
+  g_autofree char *command = format_first_command (spec, task_value, 1);
+  return g_strdup_printf (_ ("First command: %s"), command);
+}
+
 /* "First command: python3 sim.py 1", or %NULL unless @spec runs a command for each number */
 static char *
 describe_numbers (const InfJobSpec *spec)
@@ -169,6 +181,22 @@ describe_numbers (const InfJobSpec *spec)
   return g_strdup_printf (_ ("Every task runs the same command: %s\nAdd {} for the number, unless "
                              "the program reads SLURM_ARRAY_TASK_ID."),
                           command);
+}
+
+static char *
+describe_first_task (const InfPlanView *plan, const InfJobSpec *spec)
+{
+  const char *first_file = *plan->first_file ? plan->first_file : NULL;
+
+  if (spec->each_row)
+    return describe_parameters (spec, first_file);
+  if (inf_job_spec_has_parameters (spec))
+    {
+      g_autofree char *first = inf_sweep_dup_value (spec->sweep, 0);
+
+      return describe_parameters (spec, first);
+    }
+  return first_file ? describe_matches (plan, spec) : describe_numbers (spec);
 }
 
 static char *
@@ -270,8 +298,7 @@ inf_plan_summary_set_plan (InfPlanSummary *self, const InfPlanView *plan, const 
 {
   g_autofree char *warning = describe_warnings (plan);
   g_autofree char *unusable = inf_cause_list_unusable (plan->cause, "\n");
-  g_autofree char *matches
-      = *plan->first_file ? describe_matches (plan, spec) : describe_numbers (spec);
+  g_autofree char *matches = describe_first_task (plan, spec);
   InfPlanText text = { .unusable = unusable,
                        .matches = matches,
                        .warning = warning,

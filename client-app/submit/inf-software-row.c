@@ -251,6 +251,8 @@ select_fields (const InfJobSpec *spec)
   selected.array = spec->array;
   selected.each = spec->each;
   selected.each_line = spec->each_line;
+  selected.each_row = spec->each_row;
+  selected.sweep = spec->sweep;
   selected.with = spec->with;
   selected.image = spec->image;
   selected.no_software = spec->no_software;

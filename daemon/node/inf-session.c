@@ -117,6 +117,8 @@ start_jobs (InfSession *self)
 
   self->jobs = inf_job_queue_new (self->context, store, writer);
   inf_job_queue_watch_peers (self->jobs);
+  self->notifier
+      = inf_notifier_new (self->jobs, self->parts.settings, self->parts.storage->state_dir);
   self->settlements = inf_settlement_sender_new (self->context, store, self->jobs);
 }
 
@@ -253,6 +255,8 @@ inf_session_close (InfSession *self)
       inf_standby_service_stop (self->guests);
       g_clear_object (&self->guests);
       g_clear_object (&self->settlements);
+      inf_notifier_stop (self->notifier);
+      g_clear_object (&self->notifier);
       g_clear_object (&self->jobs);
       inf_usage_monitor_set_host (self->parts.resources, NULL);
       g_clear_pointer (&self->suspender, inf_suspender_free);

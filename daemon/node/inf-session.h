@@ -1,6 +1,7 @@
 #pragma once
 
 #include "daemon/node/inf-capacity.h"
+#include "daemon/node/inf-notifier.h"
 #include "daemon/node/inf-storage.h"
 #include "daemon/node/inf-suspender.h"
 #include "daemon/node/usage/inf-usage-monitor.h"
@@ -62,6 +63,7 @@ struct _InfSession
   InfCapacity *capacity;
   InfSuspender *suspender;
   InfJobQueue *jobs;
+  InfNotifier *notifier;
   InfSettlementSender *settlements;
   InfStandbyService *guests;
   InfStandbyClient *standby;

@@ -408,12 +408,12 @@ static void
 add_task (InfInputNames *self, const char *value, guint number)
 {
   const InfJobSpec *spec = self->spec;
-  const char *list = spec->each ?: spec->each_line;
+  const char *list = spec->sweep[0] ? "--sweep" : spec->each ?: inf_job_spec_get_list_file (spec);
 
   for (guint i = 0; i <= spec->commands->len; i++)
     for (char **arg = inf_job_spec_get_args (spec, i); *arg; arg++)
       {
-        g_autofree char *expanded = inf_array_expand (*arg, value, number);
+        g_autofree char *expanded = inf_array_expand_task (spec, *arg, value, number);
 
         if (!g_str_equal (expanded, *arg))
           add_argument (self, expanded, list);

@@ -184,7 +184,7 @@ inf_place_set_new (const InfJobSpec *spec, const InfJobFindings *findings,
   add_program (self);
   for (guint i = 0; i < spec->inputs->len; i++)
     add_named (self, ((InfJobInput *)spec->inputs->pdata[i])->path, INF_PLACE_KIND_DATA);
-  add_named (self, spec->each_line, INF_PLACE_KIND_DATA);
+  add_named (self, inf_job_spec_get_list_file (spec), INF_PLACE_KIND_DATA);
   add_named (self, spec->is_image_from_script ? NULL : spec->image, INF_PLACE_KIND_SOFTWARE);
   for (char **path = spec->with; path && *path; path++)
     add_with (self, *path);

@@ -28,6 +28,7 @@ tee_sources = step_base_sources + files(
 
 step_sources = step_base_sources + files(
   '../../common/inf-look-alike.c',
+  '../../common/inf-parameter-text.c',
   '../../common/inf-slurm-gpus.c',
   '../../common/inf-slurm-options.c',
   '../../common/inf-slurm-query.c',

@@ -16,6 +16,7 @@
 #include "grid/submit/job/inf-script-changes.h"
 #include "grid/submit/job/inf-sent-files.h"
 #include "grid/submit/task/inf-task-table.h"
+#include "libinfinity/spec/inf-array-parameters.h"
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "results/inf-result-merger.h"
 
@@ -190,6 +191,7 @@ read_project (InfJobReader *self, const InfJobSpec *spec, GError **error)
   inf_job_findings_set_software (findings, software ? inf_software_summarize (software) : NULL);
   g_bytes_unref (self->task_values);
   self->task_values = g_steal_pointer (&snapshot->task_values);
+  inf_array_parameters_set_rows (self->spec, self->task_values);
   g_auto (GStrv) learned = inf_learned_software_load (
       inf_software_finder_get_cache_dir (context->software_finder), spec, findings);
   snapshot->needs_copy = g_strv_contains ((const char *const *)learned, INF_MISSING_COPY_ITEM);

@@ -49,7 +49,8 @@ renew_job (InfJobQueue *jobs, InfJob *job, InfJobReader *reader, GError **error)
 
   if (job->ended_unix_us != reader->job->ended_unix_us)
     return inf_error_set (error, INF_ERROR_INVALID, "job %s has just been retried", job->name);
-  bool has_new_lines = reader->spec->each_line && !job->awaits_release && reader->task_values;
+  bool has_new_lines
+      = inf_job_spec_get_list_file (reader->spec) && !job->awaits_release && reader->task_values;
   if (has_new_lines
       && !inf_line_changes_apply (store, job, reader->task_values, reader->findings, error))
     return FALSE;

@@ -82,7 +82,7 @@ inf_line_changes_apply (InfJobStore *store, InfJob *array, GBytes *lines, InfJob
     return TRUE;
 
   g_autoptr (GPtrArray) list = split_values (lines);
-  g_autofree char *name = g_filename_display_basename (array->spec->each_line);
+  g_autofree char *name = g_filename_display_basename (inf_job_spec_get_list_file (array->spec));
   if (!check_lines (table, list, name, error))
     {
       g_prefix_error (error, "cannot retry job %s: ", array->name);

@@ -80,11 +80,11 @@ task_names_path_in (const InfJobSpec *spec, guint command, const char *value, gu
 
   for (char **word = words; *word; word++)
     {
-      g_autofree char *folder = inf_array_dup_folder (*word);
+      g_autofree char *folder = inf_array_dup_folder (spec, *word);
 
       if (folder && is_path_in (spec, folder, dir))
         return TRUE;
-      inf_set_string (word, inf_array_expand (*word, value, number));
+      inf_set_string (word, inf_array_expand_task (spec, *word, value, number));
     }
   return words_name_path_in (spec, words, dir);
 }

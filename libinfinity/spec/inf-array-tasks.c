@@ -2,9 +2,12 @@
 
 #include "common/inf-error.h"
 #include "common/inf-text-file.h"
+#include "libinfinity/spec/inf-array-parameters.h"
 #include "libinfinity/spec/inf-array-range.h"
 #include "libinfinity/spec/inf-decimal-range.h"
+#include "libinfinity/spec/inf-row-file.h"
 #include "libinfinity/spec/inf-shell-lexer.h"
+#include "libinfinity/spec/inf-sweep.h"
 #include "libinfinity/spec/inf-tools.h"
 
 #include <errno.h>
@@ -17,8 +20,7 @@
  * placeholders in the arguments, which are those of GNU parallel. The submitter expands them only
  * to find the files that a task names; the hosts use inf-placeholders.c, which cannot link GLib. */
 
-#define MAX_LINE_BYTES 8192
-#define MAX_LIST_MIB 64
+#define MAX_TABLE_MIB 16
 /* Spreadsheets write this at the start of a file. */
 /* Such as {1}, {2/.}, {%} and {//}. */
 #define OTHER_PLACEHOLDER "^\\{([1-9]\\d*[/.]*|%|//)\\}$"
@@ -103,12 +105,26 @@ inf_array_expand (const char *arg, const char *value, guint number)
   return g_string_free (text, FALSE);
 }
 
+/* Like inf_array_expand(), with the placeholders that the tasks of @spec have. */
+char *
+inf_array_expand_task (const InfJobSpec *spec, const char *arg, const char *value, guint number)
+{
+  if (inf_job_spec_has_parameters (spec))
+    return inf_array_parameters_expand (arg, value, number);
+  return inf_array_expand (arg, value, number);
+}
+
 /* Returns: (transfer full) (nullable): "out" for an @arg such as "out/{}.txt" or "--to=out/{}" */
 char *
-inf_array_dup_folder (const char *arg)
+inf_array_dup_folder (const InfJobSpec *spec, const char *arg)
 {
+  gsize length;
+  const char *named
+      = inf_job_spec_has_parameters (spec) ? inf_parameter_find_braces (arg, arg, &length) : NULL;
   const char *at = inf_array_find_placeholder (arg);
 
+  if (named && (!at || named < at))
+    at = named;
   if (!at)
     return NULL;
   const char *slash = memrchr (arg, '/', (gsize)(at - arg));
@@ -199,11 +215,18 @@ inf_array_find_unsupported (const InfJobSpec *spec)
   return NULL;
 }
 
+/* Returns: whether --array selects tasks, instead of listing them */
+static gboolean
+has_list (const InfJobSpec *spec)
+{
+  return spec->each || spec->each_line || inf_job_spec_has_parameters (spec);
+}
+
 /* Returns: whether the values of the tasks differ from their indices */
 gboolean
 inf_array_has_values (const InfJobSpec *spec)
 {
-  return spec->each || spec->each_line || inf_decimal_range_is_meant (spec->array);
+  return has_list (spec) || inf_decimal_range_is_meant (spec->array);
 }
 
 /* Passes the file, line or decimal as the last argument, if no argument has a placeholder. */
@@ -212,7 +235,8 @@ inf_array_complete_args (InfJobSpec *spec)
 {
   g_autoptr (GStrvBuilder) args = g_strv_builder_new ();
 
-  if (!inf_array_has_values (spec))
+  inf_array_parameters_complete (spec);
+  if (!inf_array_has_values (spec) || inf_job_spec_has_parameters (spec))
     return;
   if (has_placeholder (spec) || inf_array_find_unsupported (spec))
     return;
@@ -373,18 +397,43 @@ measure_without_spaces (const char *line, gsize length)
   return length;
 }
 
-static gboolean
-add_lines (GPtrArray *values, const char *path, GError **error)
+/* Returns: (transfer full) (nullable): the text of a file of lines or rows */
+static char *
+read_list (const char *path, int max_mib, GError **error)
 {
   struct stat info;
 
   if (stat (path, &info) != 0)
-    return inf_error_set_errno (error, INF_ERROR_INVALID, "cannot read '%s'", path);
-  if (!S_ISREG (info.st_mode) || info.st_size > MAX_LIST_MIB << 20)
-    return inf_error_set (error, INF_ERROR_INVALID,
-                          "cannot read '%s': expected a regular file of at most %d MiB", path,
-                          MAX_LIST_MIB);
-  g_autofree char *text = inf_text_file_read (path, error);
+    inf_error_set_errno (error, INF_ERROR_INVALID, "cannot read '%s'", path);
+  else if (!S_ISREG (info.st_mode) || info.st_size > max_mib << 20)
+    inf_error_set (error, INF_ERROR_INVALID,
+                   "cannot read '%s': expected a regular file of at most %d MiB", path, max_mib);
+  else
+    return inf_text_file_read (path, error);
+  return NULL;
+}
+
+static gboolean
+add_rows (GPtrArray *values, const InfJobSpec *spec, GError **error)
+{
+  g_autofree char *text = read_list (spec->each_row, MAX_TABLE_MIB, error);
+
+  if (!text)
+    return FALSE;
+  g_auto (GStrv) args = inf_array_parameters_list_args (spec);
+  g_autofree char *name = g_filename_display_basename (spec->each_row);
+  GPtrArray *rows = inf_row_file_parse (name, text, (const char *const *)args, error);
+  if (!rows)
+    return FALSE;
+  g_ptr_array_extend_and_steal (values, rows);
+  return TRUE;
+}
+
+static gboolean
+add_lines (GPtrArray *values, const char *path, GError **error)
+{
+  g_autofree char *text = read_list (path, INF_ARRAY_MAX_LIST_MIB, error);
+
   if (!text)
     return FALSE;
 
@@ -393,9 +442,9 @@ add_lines (GPtrArray *values, const char *path, GError **error)
     {
       gsize length = strcspn (line, "\n");
 
-      if (length > MAX_LINE_BYTES)
+      if (length > INF_ARRAY_MAX_VALUE_BYTES)
         return inf_error_set (error, INF_ERROR_INVALID, "%s:%u: the line is longer than %d bytes",
-                              path, number, MAX_LINE_BYTES);
+                              path, number, INF_ARRAY_MAX_VALUE_BYTES);
       gboolean is_blank = strspn (line, " \t") >= length;
       if (!is_blank)
         g_ptr_array_add (values, g_strndup (line, measure_without_spaces (line, length)));
@@ -427,6 +476,10 @@ add_values (GPtrArray *values, const InfJobSpec *spec, GError **error)
     return add_matches (values, spec, error);
   if (spec->each_line)
     return add_lines (values, spec->each_line, error);
+  if (spec->each_row)
+    return add_rows (values, spec, error);
+  if (spec->sweep[0])
+    return inf_sweep_add_values (spec->sweep, values, error);
   if (inf_decimal_range_is_meant (spec->array))
     return inf_decimal_range_expand (spec->array, values, G_MAXUINT, error) > 0;
   return add_indices (values, spec->array, error);
@@ -437,8 +490,8 @@ add_values (GPtrArray *values, const InfJobSpec *spec, GError **error)
  * @spec: an array
  * @error: #INF_ERROR_INVALID, also if there would be no task; or a #GFileError
  *
- * Lists the indices, the decimals, the sorted matches, or the lines that are not blank. This
- * includes the matches and lines that --array does not select. Blocks.
+ * Lists the indices, the decimals, the sorted matches, the lines that are not blank, or the
+ * parameters of each row or combination. This includes those that --array does not select. Blocks.
  *
  * Returns: (transfer full) (nullable) (element-type filename): the value of each task
  */
@@ -456,6 +509,16 @@ inf_array_list_values (const InfJobSpec *spec, GError **error)
   return NULL;
 }
 
+static const char *
+name_items (const InfJobSpec *spec)
+{
+  if (spec->each)
+    return "files";
+  if (spec->each_line)
+    return "lines";
+  return spec->each_row ? "rows" : "combinations";
+}
+
 /* Sets the number of tasks, given the length of inf_array_list_values(). Fails with
  * #INF_ERROR_INVALID if --array selects a file or line that does not exist. */
 gboolean
@@ -468,11 +531,10 @@ inf_array_count_tasks (const InfJobSpec *spec, InfJobFindings *findings, guint n
     return FALSE;
   guint32 first = g_array_index (range.indices, guint32, 0);
   guint32 last = g_array_index (range.indices, guint32, range.indices->len - 1);
-  gboolean has_list = spec->each || spec->each_line;
-  if (has_list && (first == 0 || last > n_values))
+  if (has_list (spec) && (first == 0 || last > n_values))
     return inf_error_set (error, INF_ERROR_INVALID,
                           "invalid array '%s': the %s are numbered from 1 to %u", spec->array,
-                          spec->each ? "files" : "lines", n_values);
+                          name_items (spec), n_values);
   findings->n_tasks = range.indices->len;
   return TRUE;
 }

@@ -15,15 +15,6 @@
 #define RANGE "^(-?" DECIMAL ")-(-?" DECIMAL ")(?::(" DECIMAL "))?$"
 #define REGEX_FLAGS (G_REGEX_RAW | G_REGEX_DOLLAR_ENDONLY)
 
-/* The numbers are in units of the last decimal place. */
-typedef struct
-{
-  gint64 first;
-  gint64 last;
-  gint64 step;
-  int n_places;
-} Span;
-
 /* Returns: whether @text (nullable) has a decimal point, an exponent or a negative number. It may
  *   still be invalid */
 gboolean
@@ -67,13 +58,22 @@ format_units (gint64 units, int n_places)
   return g_string_free (text, FALSE);
 }
 
+static const GRegex *
+compile_once (GRegex **regex, const char *pattern)
+{
+  if (g_once_init_enter (regex))
+    g_once_init_leave (regex, g_regex_new (pattern, REGEX_FLAGS, 0, NULL));
+  return *regex;
+}
+
 /* Returns: (nullable): what is wrong with @item */
 static const char *
-read_span (const GRegex *range, const char *item, Span *span)
+read_span (const char *item, InfDecimalItem *span)
 {
+  static GRegex *range;
   g_autoptr (GMatchInfo) match = NULL;
 
-  if (!g_regex_match (range, item, 0, &match))
+  if (!g_regex_match (compile_once (&range, RANGE), item, 0, &match))
     return "expected numbers such as 0.001,0.01,1e-6, or a range without exponents such as "
            "0.1-1.0:0.1";
   g_autofree char *first = g_match_info_fetch (match, 1);
@@ -97,6 +97,35 @@ read_span (const GRegex *range, const char *item, Span *span)
   return NULL;
 }
 
+/* Reads a number or a range into @item, which borrows @text.
+ * Returns: (nullable): what is wrong with @text */
+const char *
+inf_decimal_item_parse (InfDecimalItem *item, const char *text)
+{
+  static GRegex *number;
+
+  *item = (InfDecimalItem){ .step = 1 };
+  if (!g_regex_match (compile_once (&number, NUMBER), text, 0, NULL))
+    return read_span (text, item);
+  item->single = text;
+  return NULL;
+}
+
+gint64
+inf_decimal_item_count (const InfDecimalItem *item)
+{
+  return (item->last - item->first) / item->step + 1;
+}
+
+/* Returns: (transfer full): the number at @index, from 0 */
+char *
+inf_decimal_item_format (const InfDecimalItem *item, gint64 index)
+{
+  if (item->single)
+    return g_strdup (item->single);
+  return format_units (item->first + index * item->step, item->n_places);
+}
+
 /**
  * inf_decimal_range_expand:
  * @text: numbers and ranges, separated by commas. A limit such as "%4" is ignored
@@ -110,8 +139,6 @@ read_span (const GRegex *range, const char *item, Span *span)
 guint
 inf_decimal_range_expand (const char *text, GPtrArray *values, guint max_values, GError **error)
 {
-  g_autoptr (GRegex) number = g_regex_new (NUMBER, REGEX_FLAGS, 0, NULL);
-  g_autoptr (GRegex) range = g_regex_new (RANGE, REGEX_FLAGS, 0, NULL);
   g_autofree char *list = g_strndup (text, strcspn (text, "%"));
   g_auto (GStrv) items = g_strsplit (list, ",", -1);
   gint64 n_values = 0;
@@ -120,19 +147,18 @@ inf_decimal_range_expand (const char *text, GPtrArray *values, guint max_values,
     return inf_error_set (error, INF_ERROR_INVALID, "invalid array '%s': it has no numbers", text);
   for (char **item = items; *item; item++)
     {
-      gboolean is_single = g_regex_match (number, *item, 0, NULL);
-      Span span = { .step = 1 };
-      const char *problem = is_single ? NULL : read_span (range, *item, &span);
+      InfDecimalItem numbers;
+      const char *problem = inf_decimal_item_parse (&numbers, *item);
 
       if (problem)
         return inf_error_set (error, INF_ERROR_INVALID, "invalid array '%s': %s", text, problem);
-      n_values += (span.last - span.first) / span.step + 1;
+      gint64 n_numbers = inf_decimal_item_count (&numbers);
+      n_values += n_numbers;
       if (n_values > INF_JOB_SPEC_MAX_TASKS)
         return inf_error_set (error, INF_ERROR_INVALID, "an array can have at most %d tasks",
                               INF_JOB_SPEC_MAX_TASKS);
-      for (gint64 at = span.first; values && values->len < max_values && at <= span.last;
-           at += span.step)
-        g_ptr_array_add (values, is_single ? g_strdup (*item) : format_units (at, span.n_places));
+      for (gint64 i = 0; values && values->len < max_values && i < n_numbers; i++)
+        g_ptr_array_add (values, inf_decimal_item_format (&numbers, i));
     }
   return (guint)n_values;
 }

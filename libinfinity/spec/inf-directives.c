@@ -123,8 +123,8 @@ read_lines (InfScriptRequest *request, const char *text, char **excused, const c
         continue;
       if (excused && g_strv_contains ((const char *const *)excused, line))
         continue;
-      g_ptr_array_add (
-          problems, g_strdup_printf ("%s:%u: %s", file_name, lines.line_number, problem->message));
+      inf_script_problems_add (problems, "%s:%u: %s", file_name, lines.line_number,
+                               problem->message);
       /* One conversion corrects all line endings. */
       if (kind == INF_DIRECTIVE_UNRUNNABLE)
         break;

@@ -315,8 +315,9 @@ has_given_tasks (const InfJobSpec *given, const InfField *field)
 {
   if (g_str_equal (field->name, "array"))
     return given->array != NULL;
-  if (g_str_equal (field->name, "each") || g_str_equal (field->name, "each-line"))
-    return given->each || given->each_line;
+  if (g_str_equal (field->name, "each") || g_str_equal (field->name, "each-line")
+      || g_str_equal (field->name, "each-row") || g_str_equal (field->name, "sweep"))
+    return given->each || given->each_line || inf_job_spec_has_parameters (given);
   return FALSE;
 }
 

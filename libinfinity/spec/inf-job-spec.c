@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "common/inf-gpu-offer.h"
+#include "common/inf-parameter-text.h"
 #include "common/inf-quantity.h"
 #include "common/record/inf-record-options.h"
 #include "libinfinity/spec/inf-host-slots.h"
@@ -306,11 +307,34 @@ static const InfField fields[] = {
   { "ranks-per-node", INF_UINT32 (InfJobSpec, ranks_per_node), .max = INF_JOB_SPEC_MAX_SLOTS,
     .flags = INF_FIELD_OPTIONAL, .key = "RanksPerNode",
     .help = "A job script's `SLURM_NTASKS_PER_NODE`" },
+  { "parameter-names", INF_STRV (InfJobSpec, parameter_names),
+    .max = INF_PARAMETER_TEXT_MAX_PARAMETERS, .flags = INF_FIELD_OPTIONAL },
+  { "rows", INF_STRV (InfJobSpec, rows), .max = INF_JOB_SPEC_MAX_ROWS,
+    .flags = INF_FIELD_OPTIONAL },
+  { "sweep", INF_STRV (InfJobSpec, sweep), .max = INF_PARAMETER_TEXT_MAX_PARAMETERS,
+    .flags = INF_FIELD_OPTIONAL, .key = "Sweep", .option = "sweep", .placeholder = "NAME=VALUES",
+    .help = "Run a task for each combination of values, such as mass=0.1-1.0:0.1; {NAME} is the "
+            "value" },
+  { "each-row", INF_STRING (InfJobSpec, each_row), .flags = UNSET | INF_FIELD_PATH,
+    .key = "EachRow", .option = "each-row", .placeholder = "FILE",
+    .help = "Run a task for each row of a CSV file; {NAME} is the cell in the column NAME" },
+  { "notify", INF_BOOLEAN (InfJobSpec, notifies), .flags = INF_FIELD_OPTIONAL, .key = "Notify",
+    .option = "notify", .help = "Run this node's notification command when the job ends" },
 };
+
+static gboolean
+count_rows (gpointer record, GError **error)
+{
+  InfJobSpec *spec = record;
+
+  spec->n_rows = g_strv_length (spec->rows);
+  return TRUE;
+}
 
 const InfRecordType inf_job_spec_stored_type
     = { "stored job spec", INF_FIELDS (InfJobSpec, fields), .form = INF_RECORD_DICTIONARY,
-        .max_size_bytes = 2 * INF_JOB_SPEC_MAX_SIZE_BYTES };
+        .max_size_bytes = 2 * INF_JOB_SPEC_MAX_SIZE_BYTES + 2 * INF_JOB_SPEC_MAX_ROWS_BYTES,
+        .check = count_rows };
 
 const InfRecordType inf_job_spec_type
     = { "job spec", INF_FIELDS (InfJobSpec, fields), .form = INF_RECORD_STRICT_DICTIONARY };
@@ -396,7 +420,10 @@ inf_job_spec_from_dictionary (GVariant *dictionary, GError **error)
 GVariant *
 inf_job_spec_to_dictionary (const InfJobSpec *spec)
 {
-  return inf_record_to_variant (&inf_job_spec_type, spec);
+  InfJobSpec without_rows = *spec;
+
+  without_rows.rows = (char *[]){ NULL };
+  return inf_record_to_variant (&inf_job_spec_type, &without_rows);
 }
 
 void
@@ -535,5 +562,19 @@ inf_job_spec_may_ask (const InfJobSpec *spec)
 gboolean
 inf_job_spec_is_array (const InfJobSpec *spec)
 {
-  return spec->array || spec->each || spec->each_line;
+  return spec->array || spec->each || spec->each_line || inf_job_spec_has_parameters (spec);
+}
+
+/* Returns: whether @spec is an array whose tasks have named values */
+gboolean
+inf_job_spec_has_parameters (const InfJobSpec *spec)
+{
+  return spec->each_row || (spec->sweep && spec->sweep[0]);
+}
+
+/* Returns: (nullable): the file whose lines or rows are the tasks */
+const char *
+inf_job_spec_get_list_file (const InfJobSpec *spec)
+{
+  return spec->each_line ?: spec->each_row;
 }

@@ -14,6 +14,9 @@
 #define INF_JOB_SPEC_MAX_RANKS (INF_JOB_SPEC_MAX_NODES * INF_JOB_SPEC_MAX_SLOTS)
 #define INF_JOB_SPEC_MAX_COMMANDS 16
 #define INF_JOB_SPEC_MAX_TASKS 1000000
+#define INF_JOB_SPEC_MAX_ROWS 100000
+/* The job store writes the rows whenever it saves the job. */
+#define INF_JOB_SPEC_MAX_ROWS_BYTES (1024 * 1024)
 #define INF_JOB_SPEC_MAX_DEPENDENCIES 1000
 #define INF_JOB_SPEC_MAX_RETRIES 1000
 #define INF_JOB_SPEC_DEFAULT_RETRIES 3
@@ -133,12 +136,20 @@ typedef struct
   char *signal;          /* as for sbatch --signal */
   gboolean ignores_gpus; /* it runs on processors, whatever its scripts request */
 
-  /* At most one of the first three makes the job an array; see inf-array-range.h. */
+  /* One of the first five makes the job an array. Beside another, @array selects tasks. */
   char *array;
   char *each;      /* a pattern, relative to @working_dir */
   char *each_line; /* the path of a file */
+  char *each_row;  /* the path of a table */
+  char **sweep;    /* NAME=VALUES for each parameter */
   guint max_fails; /* 0 for no limit */
   char **after;
+  gboolean notifies;
+
+  /* infinityd derives these from @sweep or @each_row; see inf-array-parameters.c. */
+  char **parameter_names;
+  char **rows; /* the value of each task of @each_row; not in inf_job_spec_to_dictionary() */
+  guint n_rows;
 
   gboolean has_kind, has_nodes, has_slots, has_retries, has_separate_folders, has_internet;
   gboolean has_time_limit;
@@ -207,6 +218,8 @@ guint inf_job_spec_fit_listed_ranks (const InfJobSpec *spec);
 guint inf_job_spec_count_ranks (const InfJobSpec *spec);
 guint64 inf_job_spec_get_memory_bytes (const InfJobSpec *spec, guint slots);
 gboolean inf_job_spec_is_array (const InfJobSpec *spec);
+gboolean inf_job_spec_has_parameters (const InfJobSpec *spec);
+const char *inf_job_spec_get_list_file (const InfJobSpec *spec);
 gboolean inf_job_spec_is_one_process (const InfJobSpec *spec);
 gboolean inf_job_spec_uses_host_software (const InfJobSpec *spec);
 gboolean inf_job_spec_can_add_software (const InfJobSpec *spec);

@@ -111,7 +111,7 @@ find_project (const char *dir)
 static gboolean
 is_used (const InfJobSpec *spec, const char *project)
 {
-  const char *list = spec->each ?: spec->each_line;
+  const char *list = spec->each ?: inf_job_spec_get_list_file (spec);
   g_autofree char *list_path = list ? g_canonicalize_filename (list, spec->working_dir) : NULL;
 
   /* A dependent job may name files that do not exist yet. */

@@ -99,6 +99,18 @@ apply_gpus (InfScriptRequest *request, const InfSlurmOptions *options)
     request->gpus = options->gpus;
 }
 
+static void
+apply_mail (InfScriptRequest *request, const InfSlurmOptions *options)
+{
+  if (options->mail_type)
+    {
+      request->has_mail_type = TRUE;
+      request->wanted->notifies = g_ascii_strcasecmp (options->mail_type, "NONE") != 0;
+    }
+  else if (options->mail_user && !request->has_mail_type)
+    request->wanted->notifies = TRUE;
+}
+
 /* The name becomes that of a folder. */
 static gboolean
 apply_name (InfScriptRequest *request, const InfSlurmOptions *options, GError **error)
@@ -315,6 +327,7 @@ inf_sbatch_directive_read (InfScriptRequest *request, char **words, GError **err
     ignore_option (request, reader.ignored[i]);
   apply_others (request->wanted, options);
   apply_gpus (request, options);
+  apply_mail (request, options);
   return apply_counts (request, options, error) && apply_time_limit (request, options, error)
          && apply_name (request, options, error) && apply_paths (request, options, error)
          && apply_export (request, options, error) && apply_dependency (request, options, error)

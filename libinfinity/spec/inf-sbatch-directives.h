@@ -33,6 +33,7 @@ typedef struct
   guint cpus_per_gpu;
   guint64 memory_per_gpu_bytes;
   gboolean names_gpu_partition;
+  gboolean has_mail_type;
   gboolean has_late_directives; /* after the first command */
 } InfScriptRequest;
 

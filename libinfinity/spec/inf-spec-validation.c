@@ -4,6 +4,7 @@
 #include "common/inf-hint.h"
 #include "common/inf-name-list.h"
 #include "common/inf-slurm-syntax.h"
+#include "libinfinity/spec/inf-array-parameters.h"
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "libinfinity/spec/inf-decimal-range.h"
 #include "libinfinity/spec/inf-environment.h"
@@ -364,17 +365,26 @@ find_array_conflict (const InfJobSpec *spec)
   if (!inf_job_spec_is_array (spec))
     return spec->max_fails > 0 ? "only an array can limit its failed tasks" INF_HINT
                                  "--max-fails needs "
-                                 "--array, --each or --each-line"
+                                 "--array, --sweep, --each, --each-line or --each-row"
                                : NULL;
   if (spec->each && spec->each_line)
     return "an array runs for files or for lines, but not for both" INF_HINT
            "use either --each or --each-line";
+  if (inf_job_spec_has_parameters (spec)
+      && (spec->each || spec->each_line || (spec->each_row && spec->sweep[0])))
+    return "an array runs for files, lines, rows or a sweep, but for only one of them" INF_HINT
+           "use one of --each, --each-line, --each-row and --sweep";
+  if (inf_job_spec_has_parameters (spec) && inf_decimal_range_is_meant (spec->array))
+    return "rows and combinations are selected by whole numbers, counting from 1" INF_HINT
+           "give each parameter its own --sweep NAME=VALUES";
   if ((spec->each || spec->each_line) && inf_decimal_range_is_meant (spec->array))
     return "files and lines are selected by whole numbers, counting from 1" INF_HINT
-           "to vary two parameters, write each pair on a line of a file for --each-line";
+           "to vary two parameters, give each its own --sweep NAME=VALUES";
   /* A path such as /dev/fd/63 would name one of infinityd's own files. */
   if (spec->each_line && !inf_job_folder_can_hold (spec->each_line))
     return "the lines need the full path of a regular file; save piped lines to a file first";
+  if (spec->each_row && !inf_job_folder_can_hold (spec->each_row))
+    return "the rows need the full path of a regular file; save a piped table to a file first";
   if (spec->kind == INF_PROGRAM_BUILTIN)
     return "a built-in task cannot run as an array";
   if (spec->checkpoint_files[0])
@@ -491,7 +501,9 @@ gboolean
 inf_job_spec_check (const InfJobSpec *spec, GError **error)
 {
   const char *conflict = find_array_conflict (spec) ?: find_gpu_conflict (spec);
-  const char *unsupported = inf_job_spec_is_array (spec) ? inf_array_find_unsupported (spec) : NULL;
+  gboolean has_parameters = inf_job_spec_has_parameters (spec);
+  const char *unsupported
+      = inf_job_spec_is_array (spec) && !has_parameters ? inf_array_find_unsupported (spec) : NULL;
 
   if (unsupported)
     return inf_error_set (error, INF_ERROR_INVALID,
@@ -499,6 +511,8 @@ inf_job_spec_check (const InfJobSpec *spec, GError **error)
                           unsupported);
   if (conflict)
     return inf_error_set (error, INF_ERROR_INVALID, "%s", conflict);
+  if (has_parameters && !inf_array_parameters_check (spec, error))
+    return FALSE;
   if (spec->name && !inf_job_name_is_safe (spec->name))
     return inf_error_set (
         error, INF_ERROR_INVALID,

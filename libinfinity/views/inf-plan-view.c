@@ -52,7 +52,8 @@ static const InfField plan_fields[] = {
   { "tasks-later", INF_BOOLEAN (InfPlanView, lists_tasks_later), .flags = INF_FIELD_OPTIONAL,
     .help = "Whether the array gets its tasks after its dependencies; `tasks` is then 1" },
   { "first-file", INF_STRING (InfPlanView, first_file),
-    .help = "The first match of `--each`, unless `--array` selects among them; or empty" },
+    .help
+    = "The first match of `--each` or row of `--each-row`, unless `--array` selects; or empty" },
   { "unattended-us", INF_INT64 (InfPlanView, unattended_us), .unit = INF_UNIT_MICROSECONDS,
     .flags = INF_FIELD_OPTIONAL,
     .help = "How long an array can start tasks while this node is off" },

@@ -47,6 +47,7 @@ fuzz_targets = {
   'missing': grid_job_dep,
   'outside-address': grid_internet_dep,
   'pair-record': grid_credits_dep,
+  'parameters': spec_dep,
   'progress-line': [grid_job_dep, grid_mpi_dep],
   'proxy-request': grid_internet_dep,
   'peer-record': fuzz_grid_dep,

@@ -283,6 +283,10 @@ foreach group : ['basics', 'tasks', 'sharing', 'night', 'suspended', 'hosts']
     suite: ['lab', group == 'basics' ? ['sanitized', 'releases'] : 'long'],
     protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 endforeach
+foreach group : ['parameters', 'watching']
+  test('grid-array-' + group, find_program('test-sweeps.py'), args: [meson.project_build_root(), group],
+    suite: 'lab', protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
+endforeach
 test('grid-owner-returns', find_program('test-owner.py'), args: meson.project_build_root(),
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 600, depends: grid_programs)
 foreach group, suite : {'hosts': ['lab', 'long'], 'outputs': 'slow'}
@@ -473,6 +477,8 @@ test('grid-sleep', find_program('test-sleep.py'), args: meson.project_build_root
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 600, depends: grid_programs, priority: 1)
 test('grid-week', find_program('test-week.py'), args: meson.project_build_root(), suite: 'slow',
   protocol: 'tap', env: test_env, timeout: 900, depends: [grid_programs, grid_clock])
+test('grid-standby-notify', find_program('test-standby-notify.py'), args: meson.project_build_root(),
+  suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs)
 test('grid-standby-week', find_program('test-standby-week.py'), args: meson.project_build_root(),
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 900, depends: grid_programs)
 

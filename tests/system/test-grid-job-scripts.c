@@ -36,7 +36,8 @@ static void
 test_hybrid (void)
 {
   assert_prints ("wait_for $(infinity submit -q hybrid.sh); cat slurm-[0-9]*.out",
-                 "Ignored in hybrid.sh: --account, --partition, --hint, --mail-type, --mail-user.\n"
+                 "Ignored in hybrid.sh: --account, --partition, --hint.\n"
+                 "You get no mail*--notify-command*\n"
                  "*Running 2 tasks on 2 nodes\n*together: 2\nthreads: 4\n*");
 }
 

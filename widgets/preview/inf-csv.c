@@ -1,5 +1,6 @@
 #include "widgets/preview/inf-csv.h"
 
+#include "common/inf-csv-tokenizer.h"
 #include "common/inf-plain-text.h"
 #include "common/inf-sanitize.h"
 
@@ -10,29 +11,14 @@
 #define MAX_LABEL_CHARS 24
 #define CHUNK_BYTES 65536
 
-/* Reads RFC 4180, but also accepts any line ending, rows of different lengths, and quotes within
- * unquoted cells. */
+/* Rows may have different lengths. */
 
 typedef struct
 {
-  const char *at;
-  const char *end;
-  char separator;
+  InfCsvTokenizer text;
   guint max_rows;
   gboolean has_header; /* for certain */
 } Reader;
-
-static gboolean
-is_at (const Reader *reader, char c)
-{
-  return reader->at < reader->end && *reader->at == c;
-}
-
-static gboolean
-is_at_line_break (const Reader *reader)
-{
-  return is_at (reader, '\n') || is_at (reader, '\r');
-}
 
 /* Returns the separator of the file @name, or 0 if it is no table. */
 static char
@@ -54,42 +40,12 @@ choose_separator (const char *name, const char *text, gsize size_bytes)
   return memchr (text, ';', line_bytes) ? ';' : ',';
 }
 
-/* Reads up to the next separator or line break that is outside of quotes. */
-static void
-read_cell (Reader *reader, GString *cell)
-{
-  g_string_truncate (cell, 0);
-  while (is_at (reader, ' '))
-    reader->at++;
-  gboolean is_quoted = is_at (reader, '"');
-  if (is_quoted)
-    reader->at++;
-
-  while (reader->at < reader->end)
-    {
-      char c = *reader->at;
-
-      if (!is_quoted && (c == reader->separator || is_at_line_break (reader)))
-        return;
-      reader->at++;
-      if (!is_quoted || c != '"')
-        g_string_append_c (cell, g_ascii_isspace (c) ? ' ' : c);
-      else if (is_at (reader, '"'))
-        {
-          g_string_append_c (cell, '"');
-          reader->at++;
-        }
-      else
-        is_quoted = FALSE;
-    }
-}
-
 static char *
 make_printable (InfCsv *self, const GString *cell)
 {
   g_autofree char *text = g_utf8_make_valid (cell->str, (gssize)cell->len);
 
-  g_strchomp (text);
+  g_strchomp (g_strdelimit (text, "\t\n\r\f", ' '));
   g_autofree char *line = inf_sanitize_line (text, -1, INF_CSV_MAX_CELL_BYTES);
   if (strlen (text) <= INF_CSV_MAX_CELL_BYTES)
     return g_steal_pointer (&line);
@@ -107,7 +63,7 @@ read_row (InfCsv *self, Reader *reader)
 
   for (;;)
     {
-      read_cell (reader, cell);
+      inf_csv_tokenizer_read_cell (&reader->text, cell);
       if (cells->len < INF_CSV_MAX_COLUMNS)
         {
           g_autofree char *text = make_printable (self, cell);
@@ -116,9 +72,8 @@ read_row (InfCsv *self, Reader *reader)
         }
       else
         self->lacks_columns = TRUE;
-      if (!is_at (reader, reader->separator))
+      if (!inf_csv_tokenizer_skip_separator (&reader->text))
         break;
-      reader->at++;
     }
   g_ptr_array_add (cells, NULL);
   return (char **)g_ptr_array_free (cells, FALSE);
@@ -153,13 +108,11 @@ read_rows (InfCsv *self, Reader *reader, gboolean is_whole)
 {
   for (;;)
     {
-      while (is_at_line_break (reader))
-        reader->at++;
-      if (reader->at == reader->end || self->rows->len == reader->max_rows)
+      if (!inf_csv_tokenizer_find_row (&reader->text) || self->rows->len == reader->max_rows)
         break;
       g_autofree char **row = read_row (self, reader);
       /* The last cell may continue in the rest of the file. */
-      if (!is_whole && reader->at == reader->end)
+      if (!is_whole && reader->text.at == reader->text.end)
         break;
       self->n_columns = MAX (self->n_columns, g_strv_length (row));
       if (!self->header && self->rows->len == 0 && (reader->has_header || !has_number (row)))
@@ -167,7 +120,7 @@ read_rows (InfCsv *self, Reader *reader, gboolean is_whole)
       else
         g_ptr_array_add (self->rows, g_steal_pointer (&row));
     }
-  self->lacks_rows = !is_whole || reader->at < reader->end;
+  self->lacks_rows = !is_whole || reader->text.at < reader->text.end;
 }
 
 static char *
@@ -247,9 +200,9 @@ inf_csv_parse (const char *name, GBytes *bytes, gboolean is_whole)
 
   if (size_bytes == 0)
     return NULL;
-  Reader reader
-      = { text, text + size_bytes, choose_separator (name, text, size_bytes), INF_CSV_MAX_ROWS };
-  if (!reader.separator)
+  Reader reader = { { text, text + size_bytes, choose_separator (name, text, size_bytes) },
+                    INF_CSV_MAX_ROWS };
+  if (!reader.text.separator)
     return NULL;
   return read_table (&reader, is_whole);
 }
@@ -264,7 +217,7 @@ inf_csv_parse_table (GBytes *bytes)
 
   if (size_bytes == 0)
     return NULL;
-  Reader reader = { text, text + size_bytes, ',', G_MAXUINT, TRUE };
+  Reader reader = { { text, text + size_bytes, ',' }, G_MAXUINT, TRUE };
   return read_table (&reader, TRUE);
 }
 

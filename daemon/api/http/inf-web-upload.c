@@ -129,6 +129,8 @@ read_parts (const GPtrArray *parts, const char *directory, GError **error)
 
       if (g_strcmp0 (spec->each_line, input->name) == 0)
         inf_set_string (&spec->each_line, g_strdup (input->path));
+      if (g_strcmp0 (spec->each_row, input->name) == 0)
+        inf_set_string (&spec->each_row, g_strdup (input->path));
     }
   return find_script (spec, directory, error) ? g_steal_pointer (&spec) : NULL;
 }

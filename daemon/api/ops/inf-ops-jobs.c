@@ -24,6 +24,7 @@
 #include "grid/submit/plan/inf-job-planner.h"
 #include "grid/submit/task/inf-task-csv.h"
 #include "libinfinity/spec/inf-activation.h"
+#include "libinfinity/spec/inf-array-parameters.h"
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "libinfinity/spec/inf-host-slots.h"
 #include "libinfinity/spec/inf-job-name.h"
@@ -174,6 +175,16 @@ count_inputs (Request *request)
   inf_file_choice_count (existing, request->findings, request->context, &request->inputs, &ignored);
 }
 
+static void
+warn_of_undeclared (Request *request, const char *task_value)
+{
+  g_autofree char *name = inf_array_parameters_find_undeclared (request->spec, task_value);
+
+  if (name)
+    inf_notices_add (request->findings->notices,
+                     &(InfCause){ INF_CAUSE_UNDECLARED_PLACEHOLDER, .other = name });
+}
+
 static gboolean
 check_inputs (InfOp *op, GError **error)
 {
@@ -194,8 +205,10 @@ check_inputs (InfOp *op, GError **error)
 
       if (!values || !inf_array_count_tasks (request->spec, request->findings, values->len, error))
         return FALSE;
-      if (request->spec->each && !request->spec->array)
+      if ((request->spec->each || request->spec->each_row) && !request->spec->array)
         inputs->first_file = g_utf8_make_valid (values->pdata[0], -1);
+      if (inf_job_spec_has_parameters (request->spec))
+        warn_of_undeclared (request, values->pdata[0]);
     }
   if (request->builtin)
     inf_input_check_builtin (inputs, request->spec, request->findings, request->builtin);
@@ -223,6 +236,8 @@ continue_request (InfOp *op, GError **error)
   /* The node may have disconnected in the meantime. */
   if (!inf_view_require_grid (op->node, error) || !complete_spec (op->node, spec, error))
     return FALSE;
+  if (spec->notifies && !*inf_node_get_settings (op->node)->notify_command)
+    inf_notices_add (request->findings->notices, &(InfCause){ INF_CAUSE_NO_NOTIFY_COMMAND });
   if (spec->kind == INF_PROGRAM_BUILTIN)
     request->builtin = inf_record_ref (
         (InfBuiltin *)inf_builtin_catalog_find (inf_node_get_builtins (op->node), spec->program));

@@ -114,6 +114,8 @@ on_op_value (InfOp *op, GVariant *value)
       reply.status.has_balance = FALSE;
       reply.status.has_standby = FALSE;
       reply.settings = *inf_node_get_settings (op->node);
+      /* It may contain a token. */
+      memset (reply.settings.notify_command, 0, sizeof reply.settings.notify_command);
       reply.configured_port = reply.settings.port;
     }
   if (request->action == INF_REMOTE_STATUS)

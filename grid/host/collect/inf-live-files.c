@@ -7,6 +7,7 @@
 #include "grid/runtime/folder/inf-placeholder.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-job-name.h"
+#include "libinfinity/views/inf-live-list.h"
 
 #include <fcntl.h>
 #include <linux/openat2.h>
@@ -17,9 +18,6 @@
 
 /* Reads the files of a running job; nothing is hashed, copied or changed. The kernel keeps every
  * access inside the directory, even if the job swaps a file for a link. */
-
-/* The size limit of a file listing, well below the 4 MiB limit for a reply. */
-#define MAX_LIST_BYTES (2 * 1024 * 1024)
 
 static int
 open_below (int dir_fd, const char *path, int flags)
@@ -54,7 +52,7 @@ list_directory (InfFileList *files, const char *working_dir, int parent_fd, cons
     {
       g_autofree char *place = g_strconcat (prefix, "/", entry->d_name, NULL);
       g_autofree char *path = inf_job_path_from_absolute (working_dir, place);
-      gsize size = strlen (path) + 64;
+      gsize size = strlen (path) + INF_LIVE_LIST_ENTRY_BYTES;
       struct stat info;
 
       if (fstatat (dirfd (stream), entry->d_name, &info, AT_SYMLINK_NOFOLLOW) != 0)
@@ -85,7 +83,7 @@ GBytes *
 inf_live_files_list (const char *folder, const char *working_dir, GError **error)
 {
   g_autoptr (InfFileList) files = inf_file_list_new ();
-  gsize space_bytes = MAX_LIST_BYTES;
+  gsize space_bytes = INF_LIVE_LIST_MAX_BYTES;
   inf_autofd int fd = open_top (folder, error);
 
   if (fd < 0)

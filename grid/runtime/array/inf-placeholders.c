@@ -1,5 +1,6 @@
 #include "grid/runtime/array/inf-placeholders.h"
 
+#include "common/inf-parameter-text.h"
 #include "grid/runtime/step/inf-step-error.h"
 #include "grid/runtime/step/inf-step-text.h"
 
@@ -8,15 +9,21 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Replaces {}, {.}, {/}, {/.} and {#} in the arguments of an array task, as GNU parallel does. */
+/* Replaces {}, {.}, {/}, {/.} and {#} in the arguments of an array task, as GNU parallel does.
+ * A task with parameters has {NAME} and {#} instead. */
 
-#define N_FORMS 5
 #define MAX_DEPTH 64
 #define PLAIN_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_./+-"
 /* The shell variable that holds the value of a form, by its index. */
 #define VARIABLE "INFINITY_VALUE_%d"
 
-static const char *const forms[N_FORMS] = { "{}", "{.}", "{/}", "{/.}", "{#}" };
+/* The placeholders of a task. Each name is the text between the braces. */
+typedef struct
+{
+  InfParameter items[INF_PARAMETER_TEXT_MAX_PARAMETERS + 1];
+  int n_items;
+  bool has_names;
+} Forms;
 
 /* A position in shell code, and the constructs that are open there. */
 typedef struct
@@ -41,17 +48,32 @@ get_previous (const char *start, const char *at)
 
 /* Returns the index of the placeholder that @text starts with, or -1. */
 static int
-find_form (const char *text, char previous)
+find_form (const Forms *forms, const char *text, char previous)
 {
   if (*text != '{')
     return -1;
-  /* ${#} is the shell's number of arguments. */
-  if (previous == '$' && text[1] == '#')
-    return -1;
-  for (int i = 0; i < N_FORMS; i++)
-    if (inf_step_has_prefix (text, forms[i]))
+  /* ${#} is the shell's number of arguments, and ${NAME} its variable. ${} is nothing to it. */
+  if (!forms->has_names && text[1] != '#')
+    previous = ' ';
+  for (int i = 0; i < forms->n_items; i++)
+    if (inf_parameter_text_is_placeholder (text, previous, forms->items[i].name))
       return i;
   return -1;
+}
+
+static size_t
+measure_form (const InfParameter *form)
+{
+  return strlen (form->name) + strlen ("{}");
+}
+
+static bool
+has_form (const char *code, const InfParameter *form)
+{
+  for (const char *at = strchr (code, '{'); at; at = strchr (at + 1, '{'))
+    if (inf_parameter_text_is_placeholder (at, ' ', form->name))
+      return true;
+  return false;
 }
 
 static bool
@@ -248,26 +270,26 @@ copy_from_code (Scanner *self, FILE *stream)
 /* Values with special characters are inserted as variables, so this shell does not parse them.
  * Code that evaluates its arguments still can: a nested `sh -c`, eval, or arithmetic in bash. */
 static void
-put_shell_code (const char *code, char *const values[N_FORMS], FILE *stream)
+put_shell_code (const char *code, const Forms *forms, FILE *stream)
 {
   Scanner scanner = { .code = code, .at = code, .document_start = code, .document_end = code };
 
-  for (int i = 0; i < N_FORMS; i++)
-    if (!is_plain (values[i]) && strstr (code, forms[i]))
+  for (int i = 0; i < forms->n_items; i++)
+    if (!is_plain (forms->items[i].value) && has_form (code, &forms->items[i]))
       {
         fprintf (stream, "export " VARIABLE "=", i);
-        inf_step_put_quoted (values[i], stream);
+        inf_step_put_quoted (forms->items[i].value, stream);
         fputs ("; ", stream);
       }
 
   while (*scanner.at != '\0')
     {
-      int form = find_form (scanner.at, get_previous (code, scanner.at));
+      int form = find_form (forms, scanner.at, get_previous (code, scanner.at));
 
       if (form >= 0)
         {
-          put_value (&scanner, form, values[form], stream);
-          scanner.at += strlen (forms[form]);
+          put_value (&scanner, form, forms->items[form].value, stream);
+          scanner.at += measure_form (&forms->items[form]);
         }
       else if (is_in_document (&scanner))
         copy_from_document (&scanner, stream);
@@ -277,18 +299,18 @@ put_shell_code (const char *code, char *const values[N_FORMS], FILE *stream)
 }
 
 static void
-put_word (const char *word, char *const values[N_FORMS], FILE *stream)
+put_word (const char *word, const Forms *forms, FILE *stream)
 {
   const char *at = word;
 
   while (*at != '\0')
     {
-      int form = find_form (at, get_previous (word, at));
+      int form = find_form (forms, at, get_previous (word, at));
 
       if (form >= 0)
         {
-          fputs (values[form], stream);
-          at += strlen (forms[form]);
+          fputs (forms->items[form].value, stream);
+          at += measure_form (&forms->items[form]);
         }
       else
         {
@@ -298,22 +320,47 @@ put_word (const char *word, char *const values[N_FORMS], FILE *stream)
     }
 }
 
+/* @stem: a copy of @value, which loses its extension */
+static Forms
+list_unnamed_forms (const char *value, char *stem, const char *number)
+{
+  char *dot = strrchr (basename (stem), '.');
+
+  if (dot)
+    *dot = '\0';
+  return (Forms){ .items = { { "", value },
+                             { ".", stem },
+                             { "/", basename (value) },
+                             { "/.", basename (stem) },
+                             { "#", number } },
+                  .n_items = 5 };
+}
+
+/* @text: the task's value, which is overwritten */
+static Forms
+list_named_forms (char *text, const char *number)
+{
+  Forms forms = { .items = { { "#", number } }, .has_names = true };
+  InfParameters parameters;
+
+  inf_parameter_text_split (text, &parameters);
+  memcpy (forms.items + 1, parameters.items, parameters.n_items * sizeof *parameters.items);
+  forms.n_items = 1 + (int)parameters.n_items;
+  return forms;
+}
+
 /**
  * inf_placeholders_expand:
  * @command: a program and its arguments, up to %NULL or the first word without @prefix
- * @is_line: whether @value is a line of a file, which `sh -c {}` runs as a command
  * @expanded: receives a new string at the index of each argument that may have a placeholder
  */
 void
 inf_placeholders_expand (char *const *command, const char *prefix, const char *number,
-                         const char *value, bool is_line, char **expanded)
+                         const char *value, InfBatchValues kind, char **expanded)
 {
-  const char *dot = strrchr (basename (value), '.');
-  size_t stem_length = dot ? (size_t)(dot - value) : strlen (value);
-  char *stem = inf_step_need (strndup (value, stem_length));
-  /* These are in the order of forms[]. */
-  char *const values[N_FORMS]
-      = { (char *)value, stem, basename (value), basename (stem), (char *)number };
+  char *buffer = inf_step_need (strdup (value));
+  Forms forms = kind == INF_BATCH_VALUES_PARAMETERS ? list_named_forms (buffer, number)
+                                                    : list_unnamed_forms (value, buffer, number);
   size_t prefix_bytes = strlen (prefix);
   size_t n_words = 0;
 
@@ -323,7 +370,7 @@ inf_placeholders_expand (char *const *command, const char *prefix, const char *n
   for (size_t i = 1; i < n_words; i++)
     {
       const char *word = command[i] + prefix_bytes;
-      bool is_command_line = is_line && strcmp (word, "{}") == 0;
+      bool is_command_line = kind == INF_BATCH_VALUES_LINES && strcmp (word, "{}") == 0;
       size_t size_bytes;
 
       if (!strchr (word, '{'))
@@ -331,12 +378,12 @@ inf_placeholders_expand (char *const *command, const char *prefix, const char *n
       FILE *stream = inf_step_need (open_memstream (&expanded[i], &size_bytes));
       fputs (prefix, stream);
       if (i == code && !is_command_line)
-        put_shell_code (word, values, stream);
+        put_shell_code (word, &forms, stream);
       else
-        put_word (word, values, stream);
+        put_word (word, &forms, stream);
       if (fclose (stream) != 0)
         expanded[i] = NULL;
       inf_step_need (expanded[i]);
     }
-  free (stem);
+  free (buffer);
 }

@@ -267,12 +267,12 @@ expand_command (const char *index, const char *value)
 {
   char **argv = inf_step_need (calloc (batch.command_length + 1, sizeof *argv));
   const char *prefix = batch.kind == KIND_LAUNCHER ? "=" : "";
-  bool is_line = get_setting (INF_BATCH_WORD_HAS_LINES) != 0;
+  InfBatchValues kind = (InfBatchValues)get_setting (INF_BATCH_WORD_VALUES);
 
   memcpy (argv, batch.command, batch.command_length * sizeof *argv);
   for (size_t i = 1; i < batch.command_length; i++)
     if (is_program (i))
-      inf_placeholders_expand (batch.command + i, prefix, index, value, is_line, argv + i);
+      inf_placeholders_expand (batch.command + i, prefix, index, value, kind, argv + i);
   return argv;
 }
 

@@ -47,11 +47,19 @@ typedef enum
   INF_BATCH_WORD_LIMIT_US,
   INF_BATCH_WORD_TASK_LIMIT_US,
   INF_BATCH_WORD_GRACE_US,
-  INF_BATCH_WORD_HAS_LINES,
+  INF_BATCH_WORD_VALUES, /* an #InfBatchValues */
   INF_BATCH_WORD_CONTROLS,
   INF_BATCH_WORD_N_TASKS,
   INF_BATCH_WORD_LIST,
 } InfBatchWord;
+
+/* What the value of each task is. */
+typedef enum
+{
+  INF_BATCH_VALUES_PLAIN,
+  INF_BATCH_VALUES_LINES,      /* a line of a file, which `sh -c {}` runs as a command */
+  INF_BATCH_VALUES_PARAMETERS, /* see inf-parameter-text.c */
+} InfBatchValues;
 
 typedef enum
 {

@@ -137,7 +137,10 @@ end_environment (GString *setup, const InfLaunchBatch *batch)
   add_number (setup, batch->limit_us);
   add_number (setup, batch->task_limit_us);
   add_number (setup, batch->grace_us);
-  add_number (setup, batch->has_lines);
+  if (batch->has_parameters)
+    add_number (setup, INF_BATCH_VALUES_PARAMETERS);
+  else
+    add_number (setup, batch->has_lines ? INF_BATCH_VALUES_LINES : INF_BATCH_VALUES_PLAIN);
   g_string_append_len (setup, controls, (gssize)controls_bytes);
   g_string_append_c (setup, '\0');
   add_number (setup, n_strings / 2);

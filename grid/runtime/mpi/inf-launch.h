@@ -39,6 +39,7 @@ typedef struct
  * @limit_us: the time in which all tasks must end
  * @grace_us: how long before @task_limit_us a task gets SIGTERM
  * @has_lines: whether the values are the lines of a file
+ * @has_parameters: whether they are from inf_parameter_text_join()
  */
 typedef struct
 {
@@ -49,6 +50,7 @@ typedef struct
   gint64 task_limit_us;
   gint64 grace_us;
   gboolean has_lines;
+  gboolean has_parameters;
 } InfLaunchBatch;
 
 /**

@@ -242,7 +242,7 @@ inf_file_gate_check (const InfJobSpec *spec, const InfJobFindings *findings,
                      const InfJobContext *context, const GPtrArray *inputs,
                      const GPtrArray *task_values, const InfSoftware *software, GError **error)
 {
-  const char *const read_files[] = { spec->image, spec->each_line };
+  const char *const read_files[] = { spec->image, inf_job_spec_get_list_file (spec) };
   g_auto (Gate) self;
 
   gate_init (&self, spec, findings, context);

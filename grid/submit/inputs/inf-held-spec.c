@@ -29,7 +29,7 @@ inf_held_spec_reads_later (const InfJobSpec *spec)
 gboolean
 inf_held_spec_lists_tasks_later (const InfJobSpec *spec)
 {
-  return inf_held_spec_reads_later (spec) && (spec->each || spec->each_line);
+  return inf_held_spec_reads_later (spec) && (spec->each || inf_job_spec_get_list_file (spec));
 }
 
 static gboolean
@@ -93,6 +93,7 @@ inf_held_spec_omit_missing (InfJobSpec *spec)
     return;
   g_clear_pointer (&spec->each, g_free);
   g_clear_pointer (&spec->each_line, g_free);
+  g_clear_pointer (&spec->each_row, g_free);
   g_clear_pointer (&spec->array, g_free);
 }
 

@@ -637,7 +637,7 @@ add_companions (Walk *walk, const char *source, GError **error)
 static gboolean
 add_matches (Walk *walk, GError **error)
 {
-  const char *list = walk->spec->each_line;
+  const char *list = inf_job_spec_get_list_file (walk->spec);
 
   /* The hosts get its lines. */
   if (list && !may_follow (walk, list))
@@ -670,7 +670,7 @@ add_task_folders (Walk *walk)
 
   for (char **arg = words; *arg; arg++)
     {
-      g_autofree char *folder = inf_array_dup_folder (*arg);
+      g_autofree char *folder = inf_array_dup_folder (walk->spec, *arg);
       g_autofree char *place = find_place (walk, folder ?: ".");
 
       if (*(inf_path_get_below (place, walk->working_dir) ?: "") && is_valid_place (walk, place)

@@ -43,7 +43,7 @@ inf_job_file_list_inputs (const InfJobSpec *spec, const GPtrArray *task_values)
 
   for (guint i = 0; i < spec->inputs->len; i++)
     add_existing (paths, spec, ((InfJobInput *)spec->inputs->pdata[i])->path);
-  add_existing (paths, spec, spec->each_line);
+  add_existing (paths, spec, inf_job_spec_get_list_file (spec));
   add_existing (paths, spec, spec->image);
   if (!spec->each || !task_values || inf_job_spec_is_own_path (spec, spec->each))
     return paths;

@@ -34,6 +34,7 @@ static const Setting settings[] = {
   { "output file", { "output-file" } },
   { "error file", { "error-file" } },
   { "signal", { "signal" } },
+  { "notification", { "notify" } },
   { "limit of failed tasks", { "max-fails" } },
   { "checkpoint interval", { "checkpoint-interval-us" } },
 };

@@ -376,6 +376,7 @@ inf_lease_command_open_setups (InfRun *run, const InfLeaseCommandOptions *option
     .task_limit_us = (gint64)run->batch.task_limit_us,
     .grace_us = inf_job_grace_us ((gint64)run->batch.task_limit_us),
     .has_lines = spec->each_line != NULL,
+    .has_parameters = inf_job_spec_has_parameters (spec),
   };
   g_auto (GStrv) host_env = g_strdupv (software ? software->env : spec->software_env);
   if (spec->is_workflow)

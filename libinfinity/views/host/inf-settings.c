@@ -394,6 +394,11 @@ static const InfField fields[] = {
   { "standby", INF_CHARS (InfSettings, standby), .initial_text = INF_STANDBY_AUTO,
     .key = "node/standby", .option = "standby", .placeholder = "auto|none|NAME", .label = "Standby",
     .help = "Let this host run your jobs while your node is away; it gets their files" },
+  { "notify-command", INF_CHARS (InfSettings, notify_command),
+    .flags = INF_FIELD_NULLABLE | INF_FIELD_OPTIONAL, .key = "node/notify-command",
+    .option = "notify-command", .placeholder = "COMMAND", .label = "Notification command",
+    .default_help = "none",
+    .help = "Run this shell command when a job of yours ends that has --notify or asks for mail" },
 
   { "paused-until-unix", INF_INT64 (InfSettings, rules.snoozed_until_unix_us),
     .flags = INF_FIELD_KEY_FILE_ONLY, .unit = INF_UNIT_UNIX_MICROSECONDS, .max = G_MAXINT64,

@@ -6,6 +6,7 @@
 #define INF_SETTINGS_MAX_OFFERS_BYTES 1000
 #define INF_SETTINGS_MAX_GPUS_BYTES 255
 #define INF_SETTINGS_MAX_STANDBY_BYTES 127
+#define INF_SETTINGS_MAX_COMMAND_BYTES 1023
 #define INF_SETTINGS_MAX_ALLOWED 256
 #define INF_SETTINGS_NODE_ID_SIZE_BYTES 32
 #define INF_SCHEDULE_MAX_RANGES 64
@@ -112,6 +113,7 @@ typedef struct
   char address[81];
   /* "auto", "none", or a node's name or id, as inf_node_name_resolve() takes it. */
   char standby[INF_SETTINGS_MAX_STANDBY_BYTES + 1];
+  char notify_command[INF_SETTINGS_MAX_COMMAND_BYTES + 1]; /* shell code, or empty */
   gboolean snooze_stops;
   gboolean remote_pause_stops;
   guint16 port;

@@ -605,6 +605,41 @@ test_for_each_line (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
+test_named_values (InfClientFixture *fixture, gconstpointer data)
+{
+  g_autofree char *table = make_file (fixture, "samples.csv", "mass,rate\n1,2\n");
+  g_autofree char *setting = g_strdup_printf ("'each-row': <'%s'>", table);
+
+  g_free (make_file (fixture, "sim.sh", "echo $1\n"));
+  open_ready (fixture);
+  select_task (fixture, "own");
+  drop (fixture, fixture->dir);
+  INF_GUI_WAIT (has_planned (fixture, "['sim.sh']"));
+  type (fixture, "Run", "6");
+  type (fixture, "Parameters", "mass=1, 2");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Put spaces only between parameters"));
+  type (fixture, "Parameters", "mass=1,2 rate=0.5-1.5:0.1");
+  type (fixture, "Command", "bash sim.sh {rate} {mass}");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "First command: bash sim.sh 0.5 1"));
+  g_assert_true (has_planned (fixture, "'sweep': <['mass=1,2', 'rate=0.5-1.5:0.1']>"));
+  inf_client_fixture_shoot (fixture, "submit-sweep");
+
+  InfJobDraft *draft = INF_JOB_DRAFT (gtk_widget_get_template_child (
+      GTK_WIDGET (get_page (fixture)), INF_TYPE_CLIENT_SUBMIT, "draft"));
+  g_autoptr (InfJobSpec) spec = inf_job_spec_copy (inf_job_draft_get_spec (draft));
+  type (fixture, "Run", "5");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Select a table"));
+  inf_job_draft_set (draft, "each-row", table);
+  INF_GUI_WAIT (has_planned (fixture, setting) && can_run (fixture));
+  g_assert_false (has_planned (fixture, "mass=1,2"));
+  inf_client_fixture_shoot (fixture, "submit-rows");
+
+  inf_job_draft_load (draft, spec, NULL);
+  INF_GUI_WAIT (has_planned (fixture, "mass=1,2") && !has_planned (fixture, setting));
+  inf_client_fixture_check_narrow (fixture);
+}
+
+static void
 test_recent_project (InfClientFixture *fixture, gconstpointer data)
 {
   g_autofree char *script = make_script (fixture, "--partition=short");
@@ -991,6 +1026,7 @@ main (int argc, char **argv)
   ADD ("sbatch-preselects-workflow", test_sbatch_preselects_workflow);
   ADD ("number-is-passed", test_number_is_passed);
   ADD ("for-each-line", test_for_each_line);
+  ADD ("named-values", test_named_values);
   ADD ("recent-project", test_recent_project);
   ADD ("opens-on-last-project", test_opens_on_last_project);
   ADD ("missing-project-is-not-opened", test_missing_project_is_not_opened);

@@ -84,7 +84,7 @@ test_syntax (void)
     { "#SBATCH -n 2\ntrue\n#SBATCH -n 3 --array=1-2", "",
       "*ranks: <2>*}Ignored in job.sh: directives after the first command." },
     { "#SBATCH -p long --account=a --nice -A b\n#SBATCH --mail-type END --mem=0 -D .", "",
-      "*}Ignored in job.sh: --partition, --account, --nice, --mail-type, --mem=0." },
+      "*}Ignored in job.sh: --partition, --account, --nice, --mem=0." },
     { "#SBATCH --requeue --open-mode=append", "",
       "*retries: <3>, requeue: <true>*SLURM_OPEN_MODE=a*" },
     { "#SBATCH -a 0-90:10%4", "", "*array: <0-90:10%4>*" },
