@@ -635,6 +635,18 @@
       <arg name="state" type="s" direction="in"/>
       <arg name="table" type="h" direction="out"/>
     </method>
+    <!-- Returns a file with a row for each job, task and step, which does not change. It covers
+         JOBS, or else the jobs of the folder PROJECT, or else all jobs. SORT is empty, or a
+         column's name, with a "-" before it for descending order. FORMAT is "csv", "json" or
+         "tsv". A line before the header of "tsv" has the role of each column. -->
+    <method name="OpenTable">
+      <annotation name="org.gtk.GDBus.C.UnixFD" value="true"/>
+      <arg name="project" type="s" direction="in"/>
+      <arg name="jobs" type="as" direction="in"/>
+      <arg name="sort" type="s" direction="in"/>
+      <arg name="format" type="s" direction="in"/>
+      <arg name="table" type="h" direction="out"/>
+    </method>
     <!-- Returns up to 1 MiB of an array task's standard output and error, starting at OFFSET.
          Empty DATA means the end. -->
     <method name="ReadTaskLog">

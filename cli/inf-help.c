@@ -33,6 +33,7 @@ static const struct
   { "slurm" },
   { "jobs" },
   { "job", "Inspect, wait for, cancel or remove a job" },
+  { "table" },
   { "results" },
   { "places", "List or change which files your jobs may get" },
   { "grid", "Create or join a grid and manage its members", .heading = "Set up a grid" },

@@ -341,14 +341,19 @@ append_line (GString *out, GPtrArray *columns, char **cells, const gsize *widths
 
       if (widths[i] == 0)
         continue;
-      g_autofree char *cell = column->cell == INF_CELL_NOTE ? inf_text_fit (cells[i], widths[i])
-                              : column->cell == INF_CELL_NODES
-                                  ? fit_nodes (cells[i], max_names, widths[i])
-                                  : g_strdup (cells[i]);
-      int padding = (int)(widths[i] - MIN (widths[i], inf_text_get_width (cell)));
+      g_autofree char *fitted = NULL;
+      if (column->cell == INF_CELL_NOTE)
+        fitted = inf_text_fit (cells[i], widths[i]);
+      else if (column->cell == INF_CELL_NODES)
+        fitted = fit_nodes (cells[i], max_names, widths[i]);
+      const char *cell = fitted ? fitted : cells[i];
+      gsize cell_width = inf_text_get_width (cell);
+      int padding = (int)(widths[i] - MIN (widths[i], cell_width));
       int before = is_aligned_right (column) ? padding : 0;
 
-      g_string_append_printf (out, "%*s%s", gap + before, "", cell);
+      for (int n = 0; n < gap + before; n++)
+        g_string_append_c (out, ' ');
+      g_string_append (out, cell);
       gap = padding - before + GAP;
     }
   g_string_append_c (out, '\n');
@@ -376,6 +381,32 @@ row_cells (const InfColumn *all, GPtrArray *columns, GVariant *rows, gsize index
   return cells;
 }
 
+/* @are_named: whether the user has chosen the columns, and so wants all of each */
+static char *
+render_lines (GPtrArray *columns, const GPtrArray *lines, gsize width, gboolean are_named)
+{
+  g_autofree gsize *widths = g_new0 (gsize, columns->len);
+  guint max_names = are_named ? G_MAXUINT : INF_DISPLAY_MAX_NAMES;
+  GString *out = g_string_new (NULL);
+
+  for (guint i = 0; i < lines->len; i++)
+    for (guint j = 0; j < columns->len; j++)
+      {
+        char **cells = g_ptr_array_index (lines, i);
+        gsize cell_width = measure_cell (columns->pdata[j], cells[j], max_names);
+
+        widths[j] = MAX (widths[j], cell_width);
+      }
+  if (width && !are_named)
+    drop_columns (columns, widths, width);
+  if (width)
+    shrink (columns, widths, width);
+
+  for (guint i = 0; i < lines->len; i++)
+    append_line (out, columns, g_ptr_array_index (lines, i), widths, max_names);
+  return g_string_free (out, FALSE);
+}
+
 /**
  * inf_table_render:
  * @rows: (transfer floating): an array of the row type, or else `aa{sv}`
@@ -392,33 +423,27 @@ inf_table_render (const InfColumn *columns, GVariant *rows, const char *selectio
   G_GNUC_UNUSED g_autoptr (GVariant) owned = g_variant_ref_sink (rows);
   g_autoptr (GPtrArray) selected = select_columns (columns, selection, error);
   g_autoptr (GPtrArray) lines = g_ptr_array_new_with_free_func ((GDestroyNotify)g_strfreev);
-  g_autofree gsize *widths = NULL;
-  /* A user who names a column wants all of it. */
-  guint max_names = selection ? G_MAXUINT : INF_DISPLAY_MAX_NAMES;
-  GString *out;
 
   if (!selected)
     return NULL;
   g_ptr_array_add (lines, title_cells (selected));
   for (gsize i = 0; i < g_variant_n_children (rows); i++)
     g_ptr_array_add (lines, row_cells (columns, selected, rows, i));
+  return render_lines (selected, lines, width, selection != NULL);
+}
 
-  widths = g_new0 (gsize, selected->len);
-  for (guint i = 0; i < lines->len; i++)
-    for (guint j = 0; j < selected->len; j++)
-      {
-        char **cells = g_ptr_array_index (lines, i);
-        widths[j] = MAX (widths[j], measure_cell (selected->pdata[j], cells[j], max_names));
-      }
-  if (width && !selection)
-    drop_columns (selected, widths, width);
-  if (width)
-    shrink (selected, widths, width);
+/**
+ * inf_table_render_cells:
+ * @rows: (element-type GStrv): the header and then the rows, with a printable text for each column
+ *
+ * Like inf_table_render(), for cells that are already formatted.
+ */
+char *
+inf_table_render_cells (const InfColumn *columns, const GPtrArray *rows, gsize width)
+{
+  g_autoptr (GPtrArray) selected = select_columns (columns, NULL, NULL);
 
-  out = g_string_new (NULL);
-  for (guint i = 0; i < lines->len; i++)
-    append_line (out, selected, g_ptr_array_index (lines, i), widths, max_names);
-  return g_string_free (out, FALSE);
+  return render_lines (selected, rows, width, FALSE);
 }
 
 /**

@@ -63,6 +63,7 @@ typedef struct
 const InfRecordType *inf_table_get_row_type (const InfColumn *columns);
 char *inf_table_render (const InfColumn *columns, GVariant *rows, const char *selection,
                         gsize width, GError **error);
+char *inf_table_render_cells (const InfColumn *columns, const GPtrArray *rows, gsize width);
 char *inf_table_format_value (InfCell cell, GVariant *value);
 char *inf_table_get_text (const InfColumn *columns, const char *key, GVariant *row);
 char *inf_table_render_record (const InfColumn *columns, GVariant *row);

@@ -173,7 +173,7 @@ inf_client_window_new (GtkApplication *application, InfClientModel *model, GSett
 
   self->model = g_object_ref (model);
   inf_client_submit_set_model (self->submit, model, settings);
-  inf_client_jobs_set_model (self->jobs, model);
+  inf_client_jobs_set_model (self->jobs, model, settings);
   inf_client_credits_set_service (self->credits, inf_client_model_get_service (model));
   inf_files_page_set_service (self->files, inf_client_model_get_service (model));
   self->peer_list = g_object_new (INF_TYPE_PEER_LIST, NULL);

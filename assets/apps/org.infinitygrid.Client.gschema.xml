@@ -21,5 +21,9 @@
       <default>[]</default>
       <summary>Recent Projects</summary>
     </key>
+    <key name="plot-axes" type="a{s(ssbb)}">
+      <default>{}</default>
+      <summary>The axes of each project’s plot</summary>
+    </key>
   </schema>
 </schemalist>

@@ -11,6 +11,7 @@
 #include "cli/job/inf-delivery-question.h"
 #include "cli/job/inf-exec.h"
 #include "cli/job/inf-forward.h"
+#include "cli/job/inf-job-listing.h"
 #include "cli/job/inf-log-output.h"
 #include "cli/job/inf-log-reader.h"
 #include "cli/job/inf-outcome.h"
@@ -33,7 +34,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#define ROWS_PER_PAGE 1000
 #define MIN_ID_LENGTH 6
 #define MAX_NAMED_UNDELIVERED 3
 #define EXPLAIN_AFTER_S 3 /* delay before explaining a slow request */
@@ -43,8 +43,6 @@ static gboolean opt_grid;
 static char *opt_state;
 static gboolean opt_follow;
 static char *opt_tail;
-static gboolean opt_failed;
-static gboolean opt_csv;
 static gboolean opt_send_missing;
 static InfRecordOptions limit_options = { &inf_job_limits_type };
 
@@ -53,17 +51,6 @@ static gboolean
 selects_condition (void)
 {
   return opt_state && g_strv_contains (inf_job_condition_names + 1, opt_state);
-}
-
-static gboolean
-is_selected (GVariant *row)
-{
-  const char *condition = "";
-
-  if (!selects_condition ())
-    return TRUE;
-  g_variant_lookup (row, "condition", "&s", &condition);
-  return g_str_equal (condition, opt_state);
 }
 
 static const char *
@@ -89,70 +76,6 @@ choose_filter (GError **error)
   if (opt_state)
     return opt_state;
   return opt_all ? "" : "active";
-}
-
-/* Selects jobs, or else the tasks of @array.
- * @keys: (nullable): the only fields that the jobs need */
-typedef struct
-{
-  const char *filter;
-  const char *array;
-  const char *const *keys;
-} Listing;
-
-static gboolean
-fetch_page (InfDBusJobs1 *jobs, const Listing *listing, guint offset, guint32 *ret_total,
-            GVariant **ret_rows, GError **error)
-{
-  if (listing->array)
-    return inf_dbus_jobs1_call_list_array_tasks_sync (jobs, listing->array, listing->filter, offset,
-                                                      ROWS_PER_PAGE, ret_total, ret_rows, NULL,
-                                                      error);
-  if (listing->keys)
-    return inf_dbus_jobs1_call_list_fields_sync (jobs, listing->filter, offset, ROWS_PER_PAGE,
-                                                 listing->keys, ret_total, ret_rows, NULL, error);
-  return inf_dbus_jobs1_call_list_range_sync (jobs, listing->filter, offset, ROWS_PER_PAGE,
-                                              ret_total, ret_rows, NULL, error);
-}
-
-/* A job that is submitted between two pages shifts the others, so one of them comes twice. */
-static gboolean
-is_repeated (GVariant *row, GHashTable *seen_ids)
-{
-  /* g_variant_lookup() would serialize the row, which is then slower to read. */
-  g_autoptr (GVariant) id = g_variant_lookup_value (row, "id", G_VARIANT_TYPE_STRING);
-
-  return id && !g_hash_table_add (seen_ids, g_variant_dup_string (id, NULL));
-}
-
-/* Returns: (transfer full) (nullable): an `aa{sv}` */
-static GVariant *
-list_rows (InfDBusJobs1 *jobs, const Listing *listing, GError **error)
-{
-  g_auto (GVariantBuilder) builder = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
-  g_autoptr (InfProgress) progress = inf_progress_new_delayed ();
-  g_autoptr (GHashTable) seen_ids = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
-  guint32 total = 0;
-
-  for (guint32 offset = 0; offset == 0 || offset < total;)
-    {
-      g_autoptr (GVariant) part = NULL;
-
-      if (!fetch_page (jobs, listing, offset, &total, &part, error))
-        return NULL;
-      gsize n_rows = g_variant_n_children (part);
-      for (gsize i = 0; i < n_rows; i++)
-        {
-          g_autoptr (GVariant) job = g_variant_get_child_value (part, i);
-          if (is_selected (job) && !is_repeated (job, seen_ids))
-            g_variant_builder_add_value (&builder, job);
-        }
-      if (n_rows == 0)
-        break;
-      offset += (guint32)n_rows;
-      inf_progress_count (progress, "Listing", offset, total);
-    }
-  return g_variant_ref_sink (g_variant_builder_end (&builder));
 }
 
 /* A job leaves the list of active jobs when it ends, so this could otherwise go unnoticed. */
@@ -207,8 +130,9 @@ run_rows (char **arguments, GError **error)
     return status;
   jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
   gboolean needs_all_keys = inf_list_options.is_json || inf_list_options.columns;
-  const Listing listing = { filter, .keys = needs_all_keys ? NULL : inf_job_main_keys };
-  list = jobs ? list_rows (jobs, &listing, error) : NULL;
+  const InfJobListing listing = { filter, .keys = needs_all_keys ? NULL : inf_job_main_keys,
+                                  .condition = selects_condition () ? opt_state : NULL };
+  list = jobs ? inf_job_listing_fetch (jobs, &listing, error) : NULL;
   if (!list)
     return INF_EXIT_FAILURE;
 
@@ -233,27 +157,6 @@ run_rows (char **arguments, GError **error)
   return warn_of_undelivered (jobs, error) ? INF_EXIT_SUCCESS : INF_EXIT_FAILURE;
 }
 
-/* Returns: (transfer full) (nullable): @name, or that of the newest job if that is NULL */
-static char *
-choose_job (const char *name, GError **error)
-{
-  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
-  g_autoptr (GVariant) rows = NULL;
-  g_autoptr (GPtrArray) newest = NULL;
-
-  if (jobs && name)
-    return g_strdup (name);
-  if (!jobs || !inf_dbus_jobs1_call_list_range_sync (jobs, "", 0, 1, NULL, &rows, NULL, error))
-    return NULL;
-  newest = inf_record_list_from_variant (&inf_job_view_type, rows, error);
-  if (!newest)
-    return NULL;
-  if (newest->len > 0)
-    return g_strdup (((InfJobView *)newest->pdata[0])->name);
-  inf_error_set (error, INF_ERROR_NOT_FOUND, "this node has no jobs");
-  return NULL;
-}
-
 /* Returns NULL if the job has no result yet, or if that was removed. */
 static InfResultView *
 fetch_result (const InfJobView *job)
@@ -272,7 +175,7 @@ run_show (char **arguments, GError **error)
 {
   g_autoptr (GVariant) reply = NULL;
   InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
-  g_autofree char *name = jobs ? choose_job (arguments[0], error) : NULL;
+  g_autofree char *name = jobs ? inf_job_listing_choose_job (arguments[0], error) : NULL;
 
   if (!name || !inf_dbus_jobs1_call_get_sync (jobs, name, &reply, NULL, error))
     return INF_EXIT_FAILURE;
@@ -284,47 +187,6 @@ run_show (char **arguments, GError **error)
   g_autoptr (InfResultView) result = fetch_result (job);
   inf_job_report_details (job, result);
   return INF_EXIT_SUCCESS;
-}
-
-static gboolean
-print_task_table (InfDBusJobs1 *jobs, const char *name, const char *state, GError **error)
-{
-  g_autoptr (GUnixFDList) files = NULL;
-
-  if (!inf_dbus_jobs1_call_open_task_table_sync (jobs, name, state, NULL, NULL, &files, NULL,
-                                                 error))
-    return FALSE;
-  g_autoptr (GBytes) csv = inf_reply_map_file (files, error);
-  if (!csv)
-    return FALSE;
-  inf_terminal_write (g_bytes_get_data (csv, NULL), g_bytes_get_size (csv));
-  return TRUE;
-}
-
-static int
-run_tasks (char **arguments, GError **error)
-{
-  const char *state = opt_failed ? "failed" : "";
-
-  if (opt_csv
-      && (inf_list_options.is_json || inf_list_options.columns || inf_list_options.is_quiet))
-    {
-      g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
-                   "--csv cannot be combined with --json, --columns or --quiet");
-      return INF_EXIT_USAGE;
-    }
-  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
-  g_autofree char *name = jobs ? choose_job (arguments[0], error) : NULL;
-  if (!name)
-    return INF_EXIT_FAILURE;
-  if (opt_csv)
-    return print_task_table (jobs, name, state, error) ? INF_EXIT_SUCCESS : INF_EXIT_FAILURE;
-
-  g_autoptr (GVariant) rows = list_rows (jobs, &(Listing){ state, name }, error);
-  const char *if_empty = opt_failed ? "No task has failed." : "No tasks are recorded for this job.";
-
-  return rows ? inf_list_print (inf_array_task_columns, "index", rows, if_empty, error)
-              : INF_EXIT_FAILURE;
 }
 
 /* Reads JOB_INDEX or JOB_[INDICES], as in Slurm. JOB cannot be the prefix of a name, because
@@ -391,7 +253,8 @@ add_matches (InfDBusJobs1 *jobs, const char *pattern, const Selection *selection
              GError **error)
 {
   static const char *const keys[] = { "id", "name", "state", "can-retry", "save-error", NULL };
-  g_autoptr (GVariant) rows = list_rows (jobs, &(Listing){ pattern, .keys = keys }, error);
+  g_autoptr (GVariant) rows
+      = inf_job_listing_fetch (jobs, &(InfJobListing){ pattern, .keys = keys }, error);
   g_autoptr (GPtrArray) matches
       = rows ? inf_record_list_from_variant (&inf_job_view_type, rows, error) : NULL;
   guint n_before = names->len;
@@ -498,7 +361,7 @@ run_log (char **arguments, GError **error)
                    "--tail needs a number of lines, not '%s'", opt_tail);
       return INF_EXIT_USAGE;
     }
-  g_autofree char *name = jobs ? choose_job (arguments[0], error) : NULL;
+  g_autofree char *name = jobs ? inf_job_listing_choose_job (arguments[0], error) : NULL;
   if (!name)
     return INF_EXIT_FAILURE;
   g_autoptr (InfJobView) array = find_array (jobs, name, &index);
@@ -665,7 +528,8 @@ run_cancel (char **arguments, GError **error)
     return cancel_matches (jobs, arguments, error);
 
   /* The newest job comes first, so queued jobs don't start on the hosts that become free. */
-  g_autoptr (GVariant) rows = jobs ? list_rows (jobs, &(Listing){ "active" }, error) : NULL;
+  g_autoptr (GVariant) rows
+      = jobs ? inf_job_listing_fetch (jobs, &(InfJobListing){ "active" }, error) : NULL;
   g_autoptr (GPtrArray) active
       = rows ? inf_record_list_from_variant (&inf_job_view_type, rows, error) : NULL;
   if (!active)
@@ -957,7 +821,7 @@ run_retry (char **arguments, GError **error)
   if (!limits)
     return INF_EXIT_USAGE;
   InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
-  g_autofree char *name = jobs ? choose_job (arguments[0], error) : NULL;
+  g_autofree char *name = jobs ? inf_job_listing_choose_job (arguments[0], error) : NULL;
   if (!name)
     return INF_EXIT_FAILURE;
   if (arguments[0] && is_pattern (jobs, name))
@@ -969,7 +833,8 @@ static int
 remove_old (InfDBusJobs1 *jobs, gint64 before_unix_us, GError **error)
 {
   static const char *const keys[] = { "id", "state", "finished-unix", NULL };
-  g_autoptr (GVariant) list = list_rows (jobs, &(Listing){ "", .keys = keys }, error);
+  g_autoptr (GVariant) list
+      = inf_job_listing_fetch (jobs, &(InfJobListing){ "", .keys = keys }, error);
   g_autoptr (GPtrArray) all
       = list ? inf_record_list_from_variant (&inf_job_view_type, list, error) : NULL;
   g_autoptr (InfProgress) progress = inf_progress_new_delayed ();
@@ -1073,7 +938,7 @@ run_wait (char **arguments, GError **error)
     return INF_EXIT_FAILURE;
   if (!arguments[0])
     {
-      g_autofree char *newest = choose_job (NULL, error);
+      g_autofree char *newest = inf_job_listing_choose_job (NULL, error);
 
       return newest ? wait_for_job (newest, NULL, error) : INF_EXIT_FAILURE;
     }
@@ -1087,13 +952,6 @@ static const GOptionEntry list_options[] = {
     "List the jobs of all members that are running in the grid", NULL },
   { "state", 0, 0, G_OPTION_ARG_STRING, &opt_state,
     "Show only jobs in STATE, such as running or failed (default: all active states)", "STATE" },
-  INF_LIST_ENTRIES,
-  G_OPTION_ENTRY_NULL,
-};
-static const GOptionEntry task_options[] = {
-  { "failed", 0, 0, G_OPTION_ARG_NONE, &opt_failed, "List only the tasks that failed", NULL },
-  { "csv", 0, 0, G_OPTION_ARG_NONE, &opt_csv,
-    "Print a CSV table, with a column for each named answer", NULL },
   INF_LIST_ENTRIES,
   G_OPTION_ENTRY_NULL,
 };
@@ -1138,15 +996,6 @@ const InfCommand inf_commands_jobs[] = {
     .options = inf_json_entries,
     OPTIONAL_JOB_ARGUMENT,
     .run = run_show },
-  { .name = "job tasks",
-    .summary = "List a job's tasks and their answers (default: the newest)",
-    .details = "A task's answer is its '@infinity answer', or else its last line of output. "
-               "A workflow's steps are listed like tasks.",
-    .examples = "infinity job tasks sim-1 --failed",
-    .options = task_options,
-    OPTIONAL_JOB_ARGUMENT,
-    .columns = inf_array_task_columns,
-    .run = run_tasks },
   { .name = "job log",
     .summary = "Print a job's output (default: the newest)",
     .details = "JOB_INDEX names one task of an array.",

@@ -26,6 +26,7 @@ struct _InfArrayPanel
   InfService *service;
   InfJobItem *job;
   InfTaskSheet *sheet;
+  gboolean is_narrow;
   gboolean is_user_choice; /* if not, the selection follows the most common error */
 
   InfArrayTaskView *task; /* the selected one, or NULL until it is loaded */
@@ -308,19 +309,14 @@ select_common_error (InfArrayPanel *self)
   self->is_user_choice = FALSE;
 }
 
-/* Plots the first answer against the first numeric part of the values, or else against the task.
- * See #InfTaskCsv for the order of the columns. */
 static void
 show_table (InfArrayPanel *self, InfCsv *table)
 {
-  guint state = inf_csv_find_column (table, "state");
-  guint x = inf_csv_find_numeric (table, 1, state);
-  guint y = inf_csv_find_numeric (table, state, inf_csv_find_column (table, "time_s"));
+  const InfCsvLayout *layout = inf_task_sheet_get_layout (self->sheet, self->is_narrow);
   gboolean expects_answers = !self->job->view.is_workflow && get_tasks (self)->n_done > 0;
 
-  inf_csv_view_set_error_cell (self->table, state, "failed");
-  inf_csv_view_set_table (self->table, table, x == INF_CSV_NO_COLUMN ? 0 : x, y);
-  gtk_widget_set_visible (self->advice, expects_answers && y == INF_CSV_NO_COLUMN);
+  inf_csv_view_set_table (self->table, table, layout);
+  gtk_widget_set_visible (self->advice, expects_answers && layout->y == INF_CSV_NO_COLUMN);
   select_common_error (self);
 }
 
@@ -450,4 +446,17 @@ gboolean
 inf_array_panel_has_plot (InfArrayPanel *self)
 {
   return inf_csv_view_has_plot (self->table);
+}
+
+/* A narrow table has the answers first. */
+void
+inf_array_panel_set_narrow (InfArrayPanel *self, gboolean is_narrow)
+{
+  InfCsv *table = inf_task_sheet_get_table (self->sheet);
+
+  if (is_narrow == self->is_narrow)
+    return;
+  self->is_narrow = is_narrow;
+  if (table && get_tasks (self))
+    show_table (self, table);
 }

@@ -10,3 +10,4 @@ G_DECLARE_FINAL_TYPE (InfArrayPanel, inf_array_panel, INF, ARRAY_PANEL, GtkBox)
 
 GtkWidget *inf_array_panel_new (InfService *service, InfJobItem *job);
 gboolean inf_array_panel_has_plot (InfArrayPanel *self);
+void inf_array_panel_set_narrow (InfArrayPanel *self, gboolean is_narrow);

@@ -1,7 +1,10 @@
 #include "client-app/jobs/inf-client-jobs.h"
 
 #include "client-app/jobs/inf-actions.h"
+#include "client-app/jobs/inf-job-groups.h"
 #include "client-app/jobs/inf-job-page.h"
+#include "client-app/jobs/inf-project-item.h"
+#include "client-app/jobs/inf-project-page.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-list-view.h"
 
@@ -10,18 +13,22 @@
 /**
  * InfClientJobs:
  *
- * The My Jobs page: the list of jobs, or an #InfJobPage. While a job is open, the properties
- * `title` and `subtitle` describe it for the header bar.
+ * The My Jobs page: the list of jobs and projects, an #InfProjectPage or an #InfJobPage. While one
+ * of those is open, the properties `title` and `subtitle` describe it for the header bar.
  */
 struct _InfClientJobs
 {
   AdwBin parent_instance;
 
   InfClientModel *model;
+  GSettings *settings;
   InfJobActions *actions;
-  char *search_text; /* case-folded; NULL if empty */
-  char *open_id;     /* the job to show, which may not be listed yet; NULL for the list */
-  InfJobPage *page;  /* nullable */
+  InfJobGroups *groups;
+  InfProjectItem *project;      /* the open one, which may be below the open job; nullable */
+  InfProjectPage *project_page; /* likewise */
+  char *search_text;            /* case-folded; NULL if empty */
+  char *open_id;    /* the job to show, which may not be listed yet; NULL for the list */
+  InfJobPage *page; /* nullable */
   GtkWidget *popover;
   gboolean is_narrow;
 
@@ -32,10 +39,12 @@ struct _InfClientJobs
   GtkDropDown *state;
   GtkCustomFilter *filter;
   GtkSortListModel *sorted;
+  GListModel *filtered;
   GtkSingleSelection *selection;
   GtkWidget *view;
   AdwStatusPage *problem;
   AdwBin *job_bin;
+  AdwBin *project_bin;
   GMenuModel *row_menu;
 };
 
@@ -68,13 +77,24 @@ notify_titles (InfClientJobs *self)
   g_object_notify (G_OBJECT (self), "subtitle");
 }
 
+/* Returns: (transfer none) (nullable): the job that is open or selected */
+static InfJobItem *
+get_current_job (InfClientJobs *self)
+{
+  gpointer row = gtk_single_selection_get_selected_item (self->selection);
+
+  if (self->page)
+    return inf_job_page_get_job (self->page);
+  if (self->project_page)
+    return inf_project_page_get_job (self->project_page);
+  return INF_IS_JOB_ITEM (row) ? row : NULL;
+}
+
 static void
 update_actions (InfClientJobs *self)
 {
   if (self->actions)
-    inf_job_actions_set_job (self->actions,
-                             self->page ? inf_job_page_get_job (self->page)
-                                        : gtk_single_selection_get_selected_item (self->selection));
+    inf_job_actions_set_job (self->actions, get_current_job (self));
 }
 
 /* Each job gets a new page, so that nothing carries over, such as the scroll position. */
@@ -88,6 +108,8 @@ set_open_job (InfClientJobs *self, InfJobItem *job)
   if (job)
     {
       inf_job_page_set_narrow (self->page, self->is_narrow);
+      if (self->project)
+        inf_job_page_return_to_table (self->page);
       g_signal_connect_object (inf_job_page_get_details (self->page), "notify::title",
                                G_CALLBACK (notify_titles), self, G_CONNECT_SWAPPED);
       g_signal_connect_object (inf_job_page_get_details (self->page), "notify::subtitle",
@@ -102,6 +124,8 @@ choose_view (InfClientJobs *self, InfJobList *jobs)
 {
   if (self->page)
     return "job";
+  if (self->project && !self->open_id)
+    return "project";
   if (!self->open_id && g_list_model_get_n_items (G_LIST_MODEL (jobs)) > 0)
     return g_list_model_get_n_items (G_LIST_MODEL (self->selection)) > 0 ? "list" : "no-match";
   if (inf_job_list_get_error (jobs))
@@ -151,6 +175,8 @@ refilter (InfClientJobs *self)
   g_free (self->search_text);
   self->search_text = *text ? g_utf8_casefold (text, -1) : NULL;
   gtk_filter_changed (GTK_FILTER (self->filter), GTK_FILTER_CHANGE_DIFFERENT);
+  if (self->groups)
+    inf_job_groups_set_flat (self->groups, *text || gtk_drop_down_get_selected (self->state) > 0);
   update_view (self);
 }
 
@@ -162,18 +188,73 @@ clear_filters (InfClientJobs *self)
 }
 
 static void
+open_job (InfClientJobs *self, const char *id)
+{
+  inf_set_string (&self->open_id, g_strdup (id));
+  set_open_job (self,
+                inf_keyed_list_find (INF_KEYED_LIST (inf_client_model_get_jobs (self->model)), id));
+  update_view (self);
+  if (self->page)
+    gtk_widget_child_focus (GTK_WIDGET (self->page), GTK_DIR_TAB_FORWARD);
+}
+
+static void
+on_table_row_activated (InfClientJobs *self)
+{
+  open_job (self, inf_project_page_get_job (self->project_page)->view.id);
+}
+
+/* @project: (nullable) */
+static void
+set_open_project (InfClientJobs *self, InfProjectItem *project)
+{
+  if (!g_set_object (&self->project, project))
+    return;
+  self->project_page = project ? inf_project_page_new (self->model, self->settings,
+                                                       inf_project_item_get_folder (project))
+                               : NULL;
+  adw_bin_set_child (self->project_bin, GTK_WIDGET (self->project_page));
+  if (project)
+    {
+      inf_project_page_set_narrow (self->project_page, self->is_narrow);
+      g_signal_connect_object (self->project_page, "selected", G_CALLBACK (update_actions), self,
+                               G_CONNECT_SWAPPED);
+      g_signal_connect_object (self->project_page, "job-activated",
+                               G_CALLBACK (on_table_row_activated), self, G_CONNECT_SWAPPED);
+    }
+  update_actions (self);
+  notify_titles (self);
+}
+
+static void
 on_row_activated (InfClientJobs *self, guint position)
 {
-  g_autoptr (InfJobItem) job = g_list_model_get_item (G_LIST_MODEL (self->selection), position);
+  g_autoptr (GObject) row = g_list_model_get_item (G_LIST_MODEL (self->selection), position);
 
-  inf_client_jobs_show_job (self, job->view.id);
+  if (INF_IS_JOB_ITEM (row))
+    {
+      open_job (self, INF_JOB_ITEM (row)->view.id);
+      return;
+    }
+  if (!*inf_project_item_get_folder (INF_PROJECT_ITEM (row)))
+    return;
+  set_open_project (self, INF_PROJECT_ITEM (row));
+  update_view (self);
+  gtk_widget_child_focus (GTK_WIDGET (self->project_page), GTK_DIR_TAB_FORWARD);
+}
+
+static void
+on_job_changed (InfClientJobs *self, InfJobItem *job)
+{
+  if (self->groups)
+    inf_job_groups_update_job (self->groups, job);
 }
 
 /* Opens the menu of the selected row, which is the row under the pointer, at a point of @widget. */
 static void
 show_row_menu (InfClientJobs *self, GtkWidget *widget, double x, double y)
 {
-  if (!gtk_single_selection_get_selected_item (self->selection)
+  if (!get_current_job (self)
       || !gtk_widget_translate_coordinates (widget, GTK_WIDGET (self), x, y, &x, &y))
     return;
   if (!self->popover)
@@ -207,9 +288,14 @@ activate_back (GtkWidget *widget, const char *action, GVariant *parameter)
 {
   InfClientJobs *self = INF_CLIENT_JOBS (widget);
 
+  if (!self->open_id)
+    set_open_project (self, NULL);
   g_clear_pointer (&self->open_id, g_free);
   update_view (self);
-  gtk_widget_grab_focus (self->view);
+  if (self->project_page)
+    gtk_widget_child_focus (GTK_WIDGET (self->project_page), GTK_DIR_TAB_FORWARD);
+  else
+    gtk_widget_grab_focus (self->view);
 }
 
 static void
@@ -234,13 +320,27 @@ connect_node (InfClientJobs *self)
   inf_client_model_connect (self->model);
 }
 
+static gboolean
+is_job (GtkListItem *row, GObject *item)
+{
+  return INF_IS_JOB_ITEM (item);
+}
+
+static gboolean
+is_project (GtkListItem *row, GObject *item)
+{
+  return INF_IS_PROJECT_ITEM (item);
+}
+
 static void
 inf_client_jobs_get_property (GObject *object, guint id, GValue *value, GParamSpec *pspec)
 {
-  InfJobPage *page = INF_CLIENT_JOBS (object)->page;
+  InfClientJobs *self = INF_CLIENT_JOBS (object);
 
-  if (page)
-    g_object_get_property (inf_job_page_get_details (page), pspec->name, value);
+  if (self->page)
+    g_object_get_property (inf_job_page_get_details (self->page), pspec->name, value);
+  else if (self->project)
+    g_object_get_property (G_OBJECT (self->project), pspec->name, value);
   else
     g_value_set_string (value, "");
 }
@@ -251,6 +351,10 @@ inf_client_jobs_dispose (GObject *object)
   InfClientJobs *self = INF_CLIENT_JOBS (object);
 
   self->page = NULL;
+  self->project_page = NULL;
+  g_clear_object (&self->project);
+  g_clear_object (&self->groups);
+  g_clear_object (&self->settings);
   g_clear_object (&self->model);
   g_clear_object (&self->actions);
   if (self->sorted)
@@ -276,6 +380,7 @@ inf_client_jobs_class_init (InfClientJobsClass *klass)
                                    g_param_spec_string ("subtitle", NULL, NULL, "", flags));
 
   g_type_ensure (INF_TYPE_JOB_ITEM);
+  g_type_ensure (INF_TYPE_PROJECT_ITEM);
   gtk_widget_class_set_template_from_resource (widget_class,
                                                "/org/infinitygrid/Client/inf-client-jobs.ui");
   gtk_widget_class_bind_template_child (widget_class, InfClientJobs, stack);
@@ -289,6 +394,8 @@ inf_client_jobs_class_init (InfClientJobsClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfClientJobs, view);
   gtk_widget_class_bind_template_child (widget_class, InfClientJobs, problem);
   gtk_widget_class_bind_template_child (widget_class, InfClientJobs, job_bin);
+  gtk_widget_class_bind_template_child (widget_class, InfClientJobs, project_bin);
+  gtk_widget_class_bind_template_child (widget_class, InfClientJobs, filtered);
   gtk_widget_class_bind_template_child (widget_class, InfClientJobs, row_menu);
   gtk_widget_class_bind_template_callback (widget_class, refilter);
   gtk_widget_class_bind_template_callback (widget_class, clear_filters);
@@ -297,6 +404,8 @@ inf_client_jobs_class_init (InfClientJobsClass *klass)
   gtk_widget_class_bind_template_callback (widget_class, on_secondary_click);
   gtk_widget_class_bind_template_callback (widget_class, reload);
   gtk_widget_class_bind_template_callback (widget_class, connect_node);
+  gtk_widget_class_bind_template_callback (widget_class, is_job);
+  gtk_widget_class_bind_template_callback (widget_class, is_project);
 
   gtk_widget_class_install_action (widget_class, "jobs.back", NULL, activate_back);
   gtk_widget_class_install_action (widget_class, "jobs.menu", NULL, activate_menu);
@@ -317,13 +426,18 @@ inf_client_jobs_init (InfClientJobs *self)
 }
 
 void
-inf_client_jobs_set_model (InfClientJobs *self, InfClientModel *model)
+inf_client_jobs_set_model (InfClientJobs *self, InfClientModel *model, GSettings *settings)
 {
   InfJobList *jobs = inf_client_model_get_jobs (model);
 
   self->model = g_object_ref (model);
   self->actions = inf_job_actions_new (GTK_WIDGET (self), model);
+  self->settings = g_object_ref (settings);
   gtk_sort_list_model_set_model (self->sorted, G_LIST_MODEL (jobs));
+  self->groups = inf_job_groups_new (self->filtered);
+  gtk_single_selection_set_model (self->selection, inf_job_groups_get_rows (self->groups));
+  g_signal_connect_object (jobs, "job-changed", G_CALLBACK (on_job_changed), self,
+                           G_CONNECT_SWAPPED);
   g_signal_connect_object (model, "changed", G_CALLBACK (on_model_changed), self,
                            G_CONNECT_SWAPPED);
   g_signal_connect_object (jobs, "items-changed", G_CALLBACK (update_view), self,
@@ -339,20 +453,18 @@ inf_client_jobs_set_model (InfClientJobs *self, InfClientModel *model)
 void
 inf_client_jobs_show_job (InfClientJobs *self, const char *id)
 {
-  inf_set_string (&self->open_id, g_strdup (id));
-  set_open_job (self,
-                inf_keyed_list_find (INF_KEYED_LIST (inf_client_model_get_jobs (self->model)), id));
-  update_view (self);
-  if (self->page)
-    gtk_widget_child_focus (GTK_WIDGET (self->page), GTK_DIR_TAB_FORWARD);
+  set_open_project (self, NULL);
+  open_job (self, id);
 }
 
-/* Focuses the search entry of the open job's output, or of the list. */
+/* Focuses the search entry of the open job's output, of the open table, or of the list. */
 void
 inf_client_jobs_search (InfClientJobs *self)
 {
   if (self->page)
     inf_job_page_search (self->page);
+  else if (self->project_page)
+    inf_project_page_search (self->project_page);
   else
     gtk_widget_grab_focus (GTK_WIDGET (self->search));
 }
@@ -363,4 +475,6 @@ inf_client_jobs_set_narrow (InfClientJobs *self, gboolean is_narrow)
   self->is_narrow = is_narrow;
   if (self->page)
     inf_job_page_set_narrow (self->page, is_narrow);
+  if (self->project_page)
+    inf_project_page_set_narrow (self->project_page, is_narrow);
 }

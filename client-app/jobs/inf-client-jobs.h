@@ -8,7 +8,7 @@
 
 G_DECLARE_FINAL_TYPE (InfClientJobs, inf_client_jobs, INF, CLIENT_JOBS, AdwBin)
 
-void inf_client_jobs_set_model (InfClientJobs *self, InfClientModel *model);
+void inf_client_jobs_set_model (InfClientJobs *self, InfClientModel *model, GSettings *settings);
 void inf_client_jobs_show_job (InfClientJobs *self, const char *id);
 void inf_client_jobs_search (InfClientJobs *self);
 void inf_client_jobs_set_narrow (InfClientJobs *self, gboolean is_narrow);

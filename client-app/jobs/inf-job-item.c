@@ -300,14 +300,14 @@ inf_job_item_get_nodes (InfJobItem *self)
   return G_LIST_MODEL (self->nodes);
 }
 
-/* @folded: case-folded text to find in the name, task, program, a host, or at the start of the ID
- */
+/* @folded: case-folded text to find in the name, task, command or a host, or at the start of the
+ *   ID */
 gboolean
 inf_job_item_matches (InfJobItem *self, const char *folded)
 {
   g_autofree char *hosts = g_strjoinv ("\n", self->view.hosts);
-  g_autofree char *all
-      = g_strjoin ("\n", self->view.name, self->title, self->view.program, hosts, NULL);
+  g_autofree char *all = g_strjoin ("\n", self->view.name, self->title, self->view.program,
+                                    self->view.command, hosts, NULL);
   g_autofree char *text = g_utf8_casefold (all, -1);
 
   return strstr (text, folded) || g_str_has_prefix (self->view.id, folded);

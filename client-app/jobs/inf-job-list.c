@@ -99,7 +99,10 @@ on_job_removed (InfDBusJobs1 *jobs, const char *id, gpointer user_data)
   InfJobItem *item = inf_keyed_list_find (INF_KEYED_LIST (self), id);
 
   if (item && *item->view.result)
-    set_removed (item, TRUE, FALSE);
+    {
+      set_removed (item, TRUE, FALSE);
+      g_signal_emit_by_name (self, "job-changed", item);
+    }
   else if (item)
     remove_item (self, item);
 }

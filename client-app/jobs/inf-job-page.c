@@ -37,6 +37,7 @@ struct _InfJobPage
   InfJobDetails *details;
   InfJobResult *result;
   InfResultDownload *download;
+  GtkButton *back;
   GtkLabel *name;
   GtkSliceListModel *nodes;
   GtkOrientable *states;
@@ -96,15 +97,16 @@ update_details (gpointer user_data)
   InfJobPage *self = user_data;
   const InfArrayView *tasks = inf_job_view_get_tasks (&self->job->view);
   gboolean has_tasks = tasks && tasks->n_tasks > 0 && !self->job->is_removed;
+  gboolean is_narrow = gtk_widget_has_css_class (GTK_WIDGET (self), "narrow");
 
   gtk_widget_set_visible (GTK_WIDGET (self->tasks), has_tasks);
   if (has_tasks && !adw_bin_get_child (self->tasks))
     add_tasks (self);
+  if (has_tasks)
+    inf_array_panel_set_narrow (INF_ARRAY_PANEL (adw_bin_get_child (self->tasks)), is_narrow);
   inf_job_details_update (self->details, self->job, g_get_real_time ());
   /* A narrow header bar has no space for the name. */
-  gtk_label_set_text (self->name, gtk_widget_has_css_class (GTK_WIDGET (self), "narrow")
-                                      ? self->job->view.name
-                                      : self->job->tag);
+  gtk_label_set_text (self->name, is_narrow ? self->job->view.name : self->job->tag);
   arrange (self);
   if (gtk_widget_get_mapped (GTK_WIDGET (self)))
     inf_job_result_poll (self->result);
@@ -306,6 +308,7 @@ inf_job_page_class_init (InfJobPageClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, details);
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, result);
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, download);
+  gtk_widget_class_bind_template_child (widget_class, InfJobPage, back);
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, name);
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, nodes);
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, states);
@@ -396,4 +399,15 @@ inf_job_page_set_narrow (InfJobPage *self, gboolean is_narrow)
   else
     gtk_widget_remove_css_class (GTK_WIDGET (self), "narrow");
   update_details (self);
+}
+
+/* Makes the back button say that it leads to a project's table. */
+void
+inf_job_page_return_to_table (InfJobPage *self)
+{
+  adw_button_content_set_label (ADW_BUTTON_CONTENT (gtk_button_get_child (self->back)),
+                                _ ("Table"));
+  gtk_widget_set_tooltip_text (GTK_WIDGET (self->back), _ ("Back to Table"));
+  gtk_accessible_update_property (GTK_ACCESSIBLE (self->back), GTK_ACCESSIBLE_PROPERTY_LABEL,
+                                  _ ("Table"), -1);
 }

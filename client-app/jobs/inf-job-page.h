@@ -12,3 +12,4 @@ InfJobItem *inf_job_page_get_job (InfJobPage *self);
 GObject *inf_job_page_get_details (InfJobPage *self);
 void inf_job_page_search (InfJobPage *self);
 void inf_job_page_set_narrow (InfJobPage *self, gboolean is_narrow);
+void inf_job_page_return_to_table (InfJobPage *self);

@@ -1,6 +1,9 @@
 #include "client-app/jobs/inf-task-sheet.h"
 
+#include "client-app/jobs/inf-sheet-layout.h"
 #include "libinfinity/client/inf-reply.h"
+#include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/views/inf-sheet.h"
 #include "widgets/inf-file-prompt.h"
 #include "widgets/inf-message-dialog.h"
 
@@ -13,16 +16,19 @@
 /**
  * InfTaskSheet:
  *
- * The CSV table of an array's tasks or a workflow's steps. Emits "loaded" after each attempt to
- * load it.
+ * The CSV table of an array's tasks, a workflow's steps or a project's jobs. Emits "loaded" after
+ * each attempt to load it.
  */
 struct _InfTaskSheet
 {
   GObject parent_instance;
 
   InfService *service;
-  InfJobItem *job;
+  InfJobItem *job;  /* NULL for a project */
+  InfJobList *jobs; /* NULL for a job, like @project */
+  char *project;
   InfCsv *table; /* or NULL */
+  InfSheetLayout layout;
   char *problem; /* or NULL */
 
   GCancellable *cancellable;
@@ -36,15 +42,33 @@ struct _InfTaskSheet
 
 G_DEFINE_FINAL_TYPE (InfTaskSheet, inf_task_sheet, G_TYPE_OBJECT)
 
-/* Returns: (transfer full): a text that changes when the table does */
-static char *
-dup_version (const InfJobView *job)
+static void
+append_version (GString *version, const InfJobView *job)
 {
   const InfArrayView *tasks = inf_job_view_get_tasks (job);
 
-  return g_strdup_printf ("%d %u %u %u %u %u %u %u", job->state, job->attempt, tasks->n_tasks,
-                          tasks->n_running, tasks->n_done, tasks->n_failed, tasks->n_cancelled,
-                          tasks->n_discarded);
+  g_string_append_printf (version, "%s %d %u", job->id, job->state, job->attempt);
+  if (tasks)
+    g_string_append_printf (version, " %u %u %u %u %u %u", tasks->n_tasks, tasks->n_running,
+                            tasks->n_done, tasks->n_failed, tasks->n_cancelled, tasks->n_discarded);
+}
+
+/* Returns: (transfer full): a text that changes when the table does */
+static char *
+dup_version (InfTaskSheet *self)
+{
+  GString *version = g_string_new (NULL);
+
+  if (self->job)
+    append_version (version, &self->job->view);
+  for (guint i = 0; self->jobs && i < g_list_model_get_n_items (G_LIST_MODEL (self->jobs)); i++)
+    {
+      g_autoptr (InfJobItem) job = g_list_model_get_item (G_LIST_MODEL (self->jobs), i);
+
+      if (!job->is_removed && inf_path_is_within (job->view.project, self->project))
+        append_version (version, &job->view);
+    }
+  return g_string_free (version, FALSE);
 }
 
 static void
@@ -77,37 +101,69 @@ end_request (InfTaskSheet *self, GError *error)
   g_signal_emit_by_name (self, "loaded");
 }
 
+typedef struct
+{
+  InfCsv *table; /* NULL if it has no rows */
+  InfSheetLayout layout;
+} Parsed;
+
+static void
+parsed_free (Parsed *parsed)
+{
+  g_clear_pointer (&parsed->table, inf_csv_unref);
+  g_free (parsed);
+}
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (Parsed, parsed_free)
+
 static void
 parse_in_thread (GTask *task, gpointer source, gpointer bytes, GCancellable *cancellable)
 {
-  g_task_return_pointer (task, inf_csv_parse_table (bytes), (GDestroyNotify)inf_csv_unref);
+  Parsed *parsed = g_new0 (Parsed, 1);
+
+  parsed->table = inf_csv_parse_table (bytes);
+  if (parsed->table)
+    inf_sheet_layout_init (&parsed->layout, parsed->table);
+  g_task_return_pointer (task, parsed, (GDestroyNotify)parsed_free);
 }
 
 static void
 on_parsed (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   InfTaskSheet *self = user_data;
-  g_autoptr (GError) error = NULL;
-  InfCsv *table = g_task_propagate_pointer (G_TASK (result), &error);
+  g_autoptr (Parsed) parsed = g_task_propagate_pointer (G_TASK (result), NULL);
 
   /* The only error is that the sheet was destroyed. */
-  if (error)
+  if (!parsed)
     return;
   g_clear_pointer (&self->table, inf_csv_unref);
-  self->table = table;
+  self->table = g_steal_pointer (&parsed->table);
+  self->layout = parsed->layout;
   end_request (self, NULL);
 }
 
-/* Returns: (transfer full) (nullable): the CSV text */
+static void
+open_async (InfTaskSheet *self, InfDBusJobs1 *jobs, GCancellable *cancellable,
+            GAsyncReadyCallback callback)
+{
+  if (self->job)
+    inf_dbus_jobs1_call_open_task_table (jobs, self->job->view.id, "", NULL, cancellable, callback,
+                                         self);
+  else
+    inf_dbus_jobs1_call_open_table (jobs, self->project, (const char *[]){ NULL }, "",
+                                    inf_sheet_format_names[INF_SHEET_CSV], NULL, cancellable,
+                                    callback, self);
+}
+
+/* Returns: (transfer full) (nullable): the CSV text. Both methods have the same reply */
 static GBytes *
 open_finish (GObject *jobs, GAsyncResult *result, GError **error)
 {
   g_autoptr (GUnixFDList) files = NULL;
+  g_autoptr (GVariant) reply
+      = g_dbus_proxy_call_with_unix_fd_list_finish (G_DBUS_PROXY (jobs), &files, result, error);
 
-  if (!inf_dbus_jobs1_call_open_task_table_finish (INF_DBUS_JOBS1 (jobs), NULL, &files, result,
-                                                   error))
-    return NULL;
-  return inf_reply_map_file (files, error);
+  return reply ? inf_reply_map_file (files, error) : NULL;
 }
 
 static void
@@ -129,22 +185,22 @@ on_opened (GObject *jobs, GAsyncResult *result, gpointer user_data)
   g_task_run_in_thread (task, parse_in_thread);
 }
 
-/* Loads the table soon, if the job has changed. */
+/* Loads the table soon, if a job has changed. */
 void
 inf_task_sheet_refresh (InfTaskSheet *self)
 {
   InfDBusJobs1 *jobs = inf_service_get_jobs (self->service);
-  gboolean has_tasks = inf_job_view_get_tasks (&self->job->view) && !self->job->is_removed;
+  gboolean has_rows
+      = !self->job || (inf_job_view_get_tasks (&self->job->view) && !self->job->is_removed);
 
-  if (!jobs || !has_tasks || self->started_us != 0 || self->pause_id != 0)
+  if (!jobs || !has_rows || self->started_us != 0 || self->pause_id != 0)
     return;
-  g_autofree char *version = dup_version (&self->job->view);
+  g_autofree char *version = dup_version (self);
   if (g_strcmp0 (version, self->version) == 0)
     return;
   inf_set_string (&self->version, g_steal_pointer (&version));
   self->started_us = g_get_monotonic_time ();
-  inf_dbus_jobs1_call_open_task_table (jobs, self->job->view.id, "", NULL, self->cancellable,
-                                       on_opened, self);
+  open_async (self, jobs, self->cancellable, on_opened);
 }
 
 /* Returns: (transfer none) (nullable): the last table that was loaded */
@@ -152,6 +208,13 @@ InfCsv *
 inf_task_sheet_get_table (InfTaskSheet *self)
 {
   return self->table;
+}
+
+/* Returns: (transfer none): how to show that table */
+const InfCsvLayout *
+inf_task_sheet_get_layout (InfTaskSheet *self, gboolean is_narrow)
+{
+  return is_narrow ? &self->layout.narrow : &self->layout.wide;
 }
 
 /* Returns: (nullable): why the last attempt has failed */
@@ -188,8 +251,7 @@ on_destination_chosen (gpointer user_data, GFile *file)
 
   g_set_object (&self->destination, file);
   if (jobs)
-    inf_dbus_jobs1_call_open_task_table (jobs, self->job->view.id, "", NULL, NULL, on_downloaded,
-                                         g_object_ref (self));
+    open_async (g_object_ref (self), jobs, NULL, on_downloaded);
   else if (self->parent)
     inf_message_dialog_show (GTK_WINDOW (self->parent), _ ("Could Not Save File"),
                              _ ("Infinity Is Not Running"));
@@ -199,7 +261,9 @@ on_destination_chosen (gpointer user_data, GFile *file)
 void
 inf_task_sheet_download (InfTaskSheet *self, GtkWidget *parent)
 {
-  g_autofree char *name = g_strconcat (self->job->view.name, ".csv", NULL);
+  g_autofree char *base
+      = self->job ? g_strdup (self->job->view.name) : g_path_get_basename (self->project);
+  g_autofree char *name = g_strconcat (base, ".csv", NULL);
   GtkFileChooser *chooser
       = inf_file_prompt_new (self, parent, _ ("Save Table"), GTK_FILE_CHOOSER_ACTION_SAVE,
                              _ ("_Save"), on_destination_chosen);
@@ -221,7 +285,9 @@ inf_task_sheet_finalize (GObject *object)
   g_clear_weak_pointer (&self->parent);
   g_clear_object (&self->destination);
   g_object_unref (self->service);
-  g_object_unref (self->job);
+  g_clear_object (&self->job);
+  g_clear_object (&self->jobs);
+  g_free (self->project);
   g_free (self->problem);
   g_free (self->version);
   G_OBJECT_CLASS (inf_task_sheet_parent_class)->finalize (object);
@@ -248,5 +314,21 @@ inf_task_sheet_new (InfService *service, InfJobItem *job)
 
   self->service = g_object_ref (service);
   self->job = g_object_ref (job);
+  return self;
+}
+
+/* Returns: (transfer full): a sheet that refreshes itself when @jobs change */
+InfTaskSheet *
+inf_task_sheet_new_for_project (InfService *service, InfJobList *jobs, const char *folder)
+{
+  static const char *const signals[] = { "items-changed", "job-changed", "loaded" };
+  InfTaskSheet *self = g_object_new (INF_TYPE_TASK_SHEET, NULL);
+
+  self->service = g_object_ref (service);
+  self->jobs = g_object_ref (jobs);
+  self->project = g_strdup (folder);
+  for (guint i = 0; i < G_N_ELEMENTS (signals); i++)
+    g_signal_connect_object (jobs, signals[i], G_CALLBACK (inf_task_sheet_refresh), self,
+                             G_CONNECT_SWAPPED);
   return self;
 }

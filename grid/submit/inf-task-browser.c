@@ -3,6 +3,7 @@
 #include "common/inf-error.h"
 #include "grid/submit/array/inf-array-log.h"
 #include "grid/submit/array/inf-array.h"
+#include "grid/submit/run/inf-log-answer.h"
 
 struct _InfTaskBrowser
 {
@@ -94,6 +95,18 @@ get_steps (InfTaskBrowser *self, InfJob *job)
   return self->last_steps;
 }
 
+static void
+query_plain_job (InfTaskBrowser *self, const InfJob *job, InfTaskQuery *query)
+{
+  g_autofree char *path
+      = inf_job_streams_dup_log_path (inf_job_queue_get_context (self->owner), job->id_text);
+  g_autofree char *line = inf_job_get_state (job) == INF_JOB_DONE
+                              ? inf_log_answer_read (path, job->log.start_bytes)
+                              : NULL;
+
+  inf_task_query_only (job, line, query);
+}
+
 /* This function and the next two fail like inf_task_table_load(). */
 gboolean
 inf_task_browser_query (InfTaskBrowser *self, InfJob *job, InfTaskQuery *query, GError **error)
@@ -104,7 +117,7 @@ inf_task_browser_query (InfTaskBrowser *self, InfJob *job, InfTaskQuery *query, 
   if (steps)
     inf_step_table_query (steps, query);
   else if (!inf_job_is_array (job))
-    inf_task_query_only (job, query);
+    query_plain_job (self, job, query);
   else if (!inf_array_awaits_tasks (job))
     {
       if (!open_tasks (self, job, &tasks, error))

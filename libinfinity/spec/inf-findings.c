@@ -5,6 +5,8 @@
 /* The flags of a string that may be unset. */
 #define UNSET (INF_FIELD_OPTIONAL | INF_FIELD_NULLABLE | INF_FIELD_NOT_EMPTY)
 
+static const char *const code_state_names[] = { "unknown", "committed", "edited", NULL };
+
 static const InfField fields[] = {
   { "sha256", INF_FIXED_BYTES (InfJobFindings, program.id.bytes) },
   { "size-bytes", INF_UINT64 (InfJobFindings, program.size_bytes) },
@@ -37,6 +39,9 @@ static const InfField fields[] = {
   { "seen-outputs", INF_STRV (InfJobFindings, seen_outputs), .flags = INF_FIELD_OPTIONAL },
   { "passed-gate", INF_BOOLEAN (InfJobFindings, has_passed_gate), .flags = INF_FIELD_OPTIONAL },
   { "submitter-user", INF_STRING (InfJobFindings, user), .max = 256, .flags = UNSET },
+  { "code-id", INF_STRING (InfJobFindings, code_id), .max = 64, .flags = UNSET },
+  { "code-state", INF_ENUM (InfJobFindings, code_state, code_state_names),
+    .flags = INF_FIELD_OPTIONAL },
 };
 
 static gboolean

@@ -3,6 +3,14 @@
 #include "common/inf-object.h"
 #include "libinfinity/views/inf-notices.h"
 
+/* How the code that a job gets relates to the commit that was checked out. */
+typedef enum
+{
+  INF_CODE_UNKNOWN,
+  INF_CODE_COMMITTED,
+  INF_CODE_EDITED,
+} InfCodeState;
+
 /**
  * InfJobFindings:
  * @program: the content of the job's first program; zero if that is installed on the hosts. A
@@ -14,6 +22,7 @@
  * @unsent_variables: the names of the variables that its code reads, but that only `env` can send
  * @project_id: (nullable): from inf_dir_identify(), to notice that the project was replaced
  * @git_head: (nullable): the commit that was checked out
+ * @code_id: (nullable): a hash of the scripts and source files that the job gets
  * @chosen_inputs: the absolute paths that the job gets in addition to the inputs of its spec
  * @chosen_software: the software that is approved for the project
  * @reported_software: those of them that a host has named, and that the job gets whole
@@ -49,6 +58,8 @@ typedef struct
   char **unsent_variables;
   char *project_id;
   char *git_head;
+  char *code_id;
+  InfCodeState code_state;
   char **chosen_inputs;
   char **chosen_software;
   char **reported_software;

@@ -36,6 +36,33 @@ read_match (const char *dir, const char *name, const char *pattern)
   return g_match_info_fetch (match, 1);
 }
 
+/* In a linked work tree, .git names a folder that has only HEAD, and "commondir" the rest. */
+static char *
+dup_git_dir (const char *top)
+{
+  g_autofree char *linked = read_match (top, ".git", "^gitdir: ([^\r\n]+)");
+
+  return g_canonicalize_filename (linked ?: ".git", top);
+}
+
+static char *
+dup_common_dir (const char *git_dir)
+{
+  g_autofree char *common = read_match (git_dir, "commondir", "([^\r\n]+)");
+
+  return g_canonicalize_filename (common ?: ".", git_dir);
+}
+
+/* @top: from inf_work_tree_find() */
+char *
+inf_work_tree_dup_objects_dir (const char *top)
+{
+  g_autofree char *git_dir = dup_git_dir (top);
+  g_autofree char *common_dir = dup_common_dir (git_dir);
+
+  return g_build_filename (common_dir, "objects", NULL);
+}
+
 /**
  * inf_work_tree_read_head:
  * @ret_branch: (out) (optional): such as "refs/heads/main"; unchanged if HEAD is detached
@@ -50,11 +77,8 @@ inf_work_tree_read_head (const char *dir, char **ret_branch)
   if (!top)
     return NULL;
 
-  /* In a linked work tree, .git names a folder that has only HEAD, and "commondir" the rest. */
-  g_autofree char *linked = read_match (top, ".git", "^gitdir: ([^\r\n]+)");
-  g_autofree char *git_dir = g_canonicalize_filename (linked ?: ".git", top);
-  g_autofree char *common = read_match (git_dir, "commondir", "([^\r\n]+)");
-  g_autofree char *common_dir = g_canonicalize_filename (common ?: ".", git_dir);
+  g_autofree char *git_dir = dup_git_dir (top);
+  g_autofree char *common_dir = dup_common_dir (git_dir);
   g_autofree char *ref = read_match (git_dir, "HEAD", SYMBOLIC_REF);
   if (!ref)
     return read_match (git_dir, "HEAD", "^" COMMIT "$");

@@ -238,6 +238,8 @@ static const InfField job_fields[] = {
     .help = "Their model on its last host; missing until it has one" },
   { "git-head", INF_STRING (InfJobView, git_head), .flags = INF_FIELD_OPTIONAL,
     .help = "Git's HEAD at submission; the files may have had uncommitted changes" },
+  { "project", INF_STRING (InfJobView, project), .flags = INF_FIELD_OPTIONAL,
+    .help = "The folder of its project, or else `folder`; missing if it has no folder" },
 };
 const InfRecordType inf_job_view_type
     = { "job", INF_FIELDS (InfJobView, job_fields), INF_RECORD_DICTIONARY };

@@ -155,6 +155,7 @@ typedef struct
   guint64 peak_memory_bytes;
   guint64 memory_limit_bytes;
   const char *git_head;
+  const char *project;
 } InfJobView;
 
 /* A file of a running job. */

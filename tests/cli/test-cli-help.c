@@ -47,7 +47,7 @@ test_overview_fits_one_screen (void)
   g_autoptr (InfCliRun) run = run_line ("help");
 
   g_assert_cmpint (run->status, ==, 0);
-  g_assert_cmpuint (assert_fits_80_columns (run->out->str), <=, 45);
+  g_assert_cmpuint (assert_fits_80_columns (run->out->str), <=, 46);
   g_assert_true (g_str_has_prefix (strstr (run->out->str, "\n  "), "\n  infinity run python3 "));
   g_assert_nonnull (strstr (run->out->str, "don't need to use MPI"));
 }
@@ -97,7 +97,7 @@ test_commands_are_few (void)
   for (const InfCommand *command = inf_command_next (NULL); command;
        command = inf_command_next (command))
     n_commands += !command->is_hidden;
-  g_assert_cmpuint (n_commands, <=, 86);
+  g_assert_cmpuint (n_commands, <=, 87);
 }
 
 static void

@@ -28,7 +28,7 @@ client_long = ['inf-client-chat', 'inf-client-credits', 'inf-client-files', 'inf
 if xvfb_run.found()
   foreach path : ['inf-client-chat', 'inf-client-dialogs', 'inf-client-keyboard', 'inf-client-window',
       'credits/inf-client-credits', 'files/inf-client-files', 'jobs/inf-client-jobs', 'jobs/inf-job-page',
-      'jobs/inf-result-panel', 'submit/inf-client-submit', 'submit/inf-offer-dialog']
+      'jobs/inf-project-page', 'jobs/inf-result-panel', 'submit/inf-client-submit', 'submit/inf-offer-dialog']
     name = fs.name(path)
     test(name, xvfb_run,
       args: [gui_command,
@@ -40,6 +40,7 @@ endif
 
 # Used by the benchmarks.
 executable('jobs-probe', 'jobs-probe.c', dependencies: client_test_dep)
+executable('project-probe', 'project-probe.c', dependencies: client_test_dep)
 executable('tasks-probe', 'tasks-probe.c', dependencies: client_test_dep)
 
 # Tests that drive the real app through its accessibility tree.

@@ -103,6 +103,9 @@ def matches(value, schema, schemas):
     kinds = {"object": dict, "array": list, "string": str, "boolean": bool, "integer": int, "number": (int, float)}
     if "const" in schema:
         return value == schema["const"]
+    if isinstance(schema["type"], list):
+        return any(value is None if kind == "null" else matches(value, {**schema, "type": kind}, schemas)
+                   for kind in schema["type"])
     if not isinstance(value, kinds[schema["type"]]):
         return False
     if schema["type"] == "array":

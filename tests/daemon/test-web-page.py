@@ -8,7 +8,9 @@ import http.server
 import json
 import os
 import pathlib
+import subprocess
 import sys
+import tempfile
 import threading
 import unittest
 import urllib.parse
@@ -38,6 +40,13 @@ def make_peer(name, state, **more):
     return {**peer, **more}
 
 
+def make_row(name, gamma, amplitude):
+    return {"name": name, "when": "2027-01-04 10:00:00", "code": "c545b4f+edits", "state": "done" if amplitude else "failed",
+            "time_s": 1.5, "host": "elm", "job": name.partition("_")[0], "task": None, "failure": None, "output": None,
+            "parameters": {"gamma": gamma}, "answers": {"amplitude": amplitude},
+            "units": {"amplitude": "mm" if amplitude else None}}
+
+
 FULL = {
     "/api/node": {
         "name": "oak", "id": "oak", "grid": "wood", "connection": "connected",
@@ -55,6 +64,7 @@ FULL = {
         make_job("primes-1", "done", result="/", delivery="incomplete"),
         make_job("a-name-that-is-rather-long-for-the-screen-of-a-phone-1", "done", answer="5050", result="/",
                  **{"answer-label": "Sum of 100 integers"})],
+    "/api/table": [make_row("sweep-1_1", 0.05, 19.86), make_row("sweep-1_2", 0.1, MARKUP), make_row("primes-2", 0.2, None)],
     "/api/leases": [{"id": "1", "submitter-name": "elm", "program": "taskmult", "slots": 2, "state": "running", "earned": 70_000}],
     "/api/peers": [make_peer("elm", "alive"), make_peer("ash", "reclaimed", hosting=False, title="Paused"),
                    make_peer("fir", "dead", hosting=False, title="Offline", **{"rtt-us": 0})],
@@ -167,6 +177,37 @@ def test_runs_a_task(node, window):
     assert window.wait_for("return window.downloaded") == "500000500000\n"
 
 
+def cells(selector):
+    return f"[...document.querySelectorAll('#table {selector}')].map((cell) => cell.textContent).join()"
+
+
+def test_table(node, window):
+    """The page opens on the table of the newest job's project. A program's text stays text."""
+    if blocked_reason := json.loads(node.run("status", "--json"))["blocked-reason"]:
+        raise unittest.SkipTest(f"no job can run here: {blocked_reason}")
+    program = os.path.abspath(node.infinity)
+    with tempfile.TemporaryDirectory() as project:
+        for name, answer in (("slow", "t = 1.2 s"), ("fast", "t = 900 ms"), ("odd", "t=<b>bold</b>")):
+            subprocess.run([program, "run", "--name", name, "--env", f"OUT={answer}", "sh", "-c", "echo $OUT"],
+                           cwd=project, env=node.environment, stdin=subprocess.DEVNULL, capture_output=True, check=True)
+    window.look(*LOOKS["light"])
+    log_in(node, window)
+    window.wait_for(f"return {cells('td:nth-child(3)')} === '<b>bold</b>,0.9 s,1.2 s'")
+    assert window.run("return $('project').value") == os.path.realpath(project)
+    window.run("document.querySelectorAll('#table th button')[2].click()")
+    window.wait_for(f"return {cells('td:first-child')} === 'fast-1,slow-1,odd-1'")
+    window.run("fetch($('table-download').href).then((response) => response.text()).then((text) => { window.csv = text; })")
+    assert window.wait_for("return window.csv").startswith("name,when,OUT,code,state,t,")
+    window.look(*LOOKS["phone"])
+    window.wait_for(f"return {cells('th')}.startsWith('name,t,OUT,state,')")
+    window.look(*LOOKS["light"])
+
+    description = node.get("/api/openapi.json")
+    schema = description["paths"]["/api/table"]["get"]["responses"]["200"]["content"]["application/json"]["schema"]
+    rows = node.get("/api/table?job=slow-1&job=fa*&sort=t&limit=1")
+    assert [each["name"] for each in rows] == ["fast-1"] and matches(rows, schema, description["components"]["schemas"])
+
+
 def test_changes_need_the_token(node, window):
     """The cookie alone shows the page, but cannot submit a job."""
     log_in(node, window)
@@ -259,7 +300,8 @@ def complete(value, schema, schemas):
             complete(each, schema["items"], schemas)
     for name in schema.get("required", []):
         member = schema["properties"][name]
-        value.setdefault(name, {"object": {}, "array": [], "string": "", "boolean": False}.get(member["type"], 0))
+        if name not in value:
+            value[name] = {"object": {}, "array": [], "string": "", "boolean": False}.get(member["type"], 0)
         complete(value[name], member, schemas)
 
 
@@ -297,7 +339,7 @@ def test_layout(node, window):
     assert not complaints, complaints
 
 
-TESTS = (test_live, test_runs_a_task, test_changes_need_the_token, test_login_code_is_private,
+TESTS = (test_live, test_runs_a_task, test_table, test_changes_need_the_token, test_login_code_is_private,
          test_cross_origin_pages, test_errors, test_layout)
 
 

@@ -86,6 +86,9 @@ def saved_state():
             expect(grid.summarize(), summary)
             grid.sh("elm", "infinity host start")
             grid.sh("oak", "infinity job wait queued; infinity job log queued | grep -x 42")
+            rows = {row["job"]: row for row in grid.query("oak", "table '*'")}
+            expect(sorted(rows), sorted(job["name"] for job in grid.query("oak", "jobs --all")))
+            expect(rows["queued-1"]["answers"]["answer"], 42)
 
 
 def queued_job_stops():

@@ -174,7 +174,7 @@ on_call (GDBusConnection *connection, const char *sender, const char *path, cons
         GPOINTER_TO_INT (g_hash_table_lookup (node->codes, name)) ?: INF_ERROR_DENIED, failure);
   else if (node->log && g_str_equal (name, "Jobs1.OpenLog"))
     return_log (node, invocation);
-  else if (g_str_equal (name, "Jobs1.OpenTaskTable"))
+  else if (g_str_equal (name, "Jobs1.OpenTaskTable") || g_str_equal (name, "Jobs1.OpenTable"))
     return_file (invocation, answer);
   else
     g_dbus_method_invocation_return_value (

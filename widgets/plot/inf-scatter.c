@@ -1,18 +1,21 @@
 #include "widgets/plot/inf-scatter.h"
 
 #include "widgets/plot/inf-axis.h"
+#include "widgets/plot/inf-legend.h"
 
 #include <glib/gi18n.h>
 #include <math.h>
 
-/* More points are drawn as small squares without a line, which is much faster. */
+/* More points are drawn as small squares, which is much faster. */
 #define MAX_DOTS 1000
+#define MAX_POINTS_IN_LINES 20000
 #define DOT_RADIUS 3.0
 #define SQUARE_PX 2
 #define RING_RADIUS 6.0
 #define REACH_PX 12 /* of the pointer */
 #define GAP 6
 #define LINE_ALPHA 0.4
+#define GROUP_LINE_ALPHA 0.8
 #define GRID_ALPHA 0.15
 #define TICK_ALPHA 0.7
 /* The space for each tick, in line heights. */
@@ -29,6 +32,7 @@ typedef struct
   double x;
   double y;
   guint row;
+  guint line; /* in the legend */
 } Point;
 
 typedef struct
@@ -46,6 +50,7 @@ struct _InfScatter
   Scale y;
   guint n_omitted;
   gboolean is_joined;
+  InfLegend legend; /* without lines if the points have no groups */
 };
 
 /* Where the parts of a plot are. @layout is for all its texts. */
@@ -84,26 +89,38 @@ widen (Scale *scale, double coordinate)
 }
 
 static int
-compare_x (gconstpointer a, gconstpointer b)
+compare_points (gconstpointer a, gconstpointer b)
 {
   const Point *one = a, *other = b;
 
+  if (one->line != other->line)
+    return one->line < other->line ? -1 : 1;
   return (one->x > other->x) - (one->x < other->x);
 }
 
-/* A line would zigzag through points with the same x, as in a sweep over two parameters. */
+static gboolean
+repeats_x (const Point *points, guint index)
+{
+  return index > 0 && points[index].line == points[index - 1].line
+         && points[index].x == points[index - 1].x;
+}
+
+/* A line would zigzag through points with the same x, as in a sweep over a further parameter. In a
+ * group, it passes by a few of them, which are jobs that have run again. */
 static void
 join_if_curve (InfScatter *self)
 {
   const Point *points = (const Point *)self->points->data;
+  gboolean has_groups = self->legend.n_lines > 0;
+  guint n_repeated = 0;
 
-  if (self->points->len > MAX_DOTS)
+  self->is_joined = FALSE;
+  if (self->points->len > (has_groups ? MAX_POINTS_IN_LINES : MAX_DOTS))
     return;
-  g_array_sort (self->points, compare_x);
+  g_array_sort (self->points, compare_points);
   for (guint i = 1; i < self->points->len; i++)
-    if (points[i].x == points[i - 1].x)
-      return;
-  self->is_joined = TRUE;
+    n_repeated += repeats_x (points, i);
+  self->is_joined = has_groups ? 2 * n_repeated < self->points->len : n_repeated == 0;
 }
 
 /* Copies the rows that have two finite numbers. A row with only x still widens that axis, so that
@@ -134,12 +151,34 @@ inf_scatter_new (const InfScatterColumn *x, const InfScatterColumn *y, guint n_r
   return self;
 }
 
+/**
+ * inf_scatter_group:
+ * @labels: at least two
+ * @groups: for each row, the position of its label
+ *
+ * Gives the points of each group a color and a line of their own. Call it at most once.
+ */
+void
+inf_scatter_group (InfScatter *self, const char *title, char **labels, const guint *groups)
+{
+  self->legend = (InfLegend){ g_strdup (title), g_strdupv (labels), g_strv_length (labels) };
+  for (guint i = 0; i < self->points->len; i++)
+    {
+      Point *point = &g_array_index (self->points, Point, i);
+
+      point->line = groups[point->row];
+    }
+  join_if_curve (self);
+}
+
 void
 inf_scatter_free (InfScatter *self)
 {
   g_array_unref (self->points);
   g_free (self->x.title);
   g_free (self->y.title);
+  g_free (self->legend.title);
+  g_strfreev (self->legend.labels);
   g_free (self);
 }
 
@@ -165,9 +204,14 @@ inf_scatter_describe (const InfScatter *self)
   if (self->points->len == 0)
     return g_strdup (_ ("No data yet"));
   /* Translators: describes a plot for screen readers; the name and range of its y and x axes */
-  return g_strdup_printf (_ ("%s from %g to %g, against %s from %g to %g"), y->title,
-                          to_value (y, y->lowest), to_value (y, y->highest), x->title,
-                          to_value (x, x->lowest), to_value (x, x->highest));
+  g_autofree char *axes = g_strdup_printf (
+      _ ("%s from %g to %g, against %s from %g to %g"), y->title, to_value (y, y->lowest),
+      to_value (y, y->highest), x->title, to_value (x, x->lowest), to_value (x, x->highest));
+  if (self->legend.n_lines == 0)
+    return g_steal_pointer (&axes);
+  /* Translators: the description of a plot, its number of lines, and the name of a column */
+  return g_strdup_printf (_ ("%s, for %u values of %s"), axes, self->legend.n_lines,
+                          self->legend.title);
 }
 
 static void
@@ -218,6 +262,8 @@ frame_init (Frame *frame, const InfScatter *self, const InfScatterStyle *style)
 
   int line = MAX (frame->line_height, 1);
   int top = line / 2;
+  if (self->legend.n_lines > 0)
+    top += inf_legend_measure (&self->legend, frame->layout, style->width) + GAP;
   int height = MAX (style->height - top - 2 * line - GAP, 1);
   fit_axis (&frame->y_axis, &self->y, (double)height / (Y_TICK_LINES * line));
   for (guint i = 0; i < frame->y_axis.n_ticks; i++)
@@ -313,51 +359,88 @@ draw_titles (const InfScatter *self, Frame *frame, cairo_t *cr, const InfScatter
   cairo_restore (cr);
 }
 
-static void
-draw_dots (const InfScatter *self, const Frame *frame, cairo_t *cr, const GdkRGBA *color)
+static GdkRGBA
+get_color (const InfScatter *self, guint line, const InfScatterStyle *style)
 {
-  for (guint i = 0; self->is_joined && i < self->points->len; i++)
-    {
-      Point pixel = project (frame, g_array_index (self->points, Point, i));
+  return self->legend.n_lines > 0 ? inf_legend_get_color (&self->legend, line) : style->accent;
+}
 
-      cairo_line_to (cr, pixel.x, pixel.y);
-    }
-  set_color (cr, color, LINE_ALPHA);
+static void
+draw_lines (const InfScatter *self, const Frame *frame, cairo_t *cr, const InfScatterStyle *style)
+{
+  const Point *points = (const Point *)self->points->data;
+
   cairo_set_line_join (cr, CAIRO_LINE_JOIN_ROUND);
-  cairo_stroke (cr);
+  for (guint i = 0; i < self->points->len; i++)
+    {
+      Point pixel = project (frame, points[i]);
+      GdkRGBA color = get_color (self, pixel.line, style);
 
-  set_color (cr, color, 1);
+      if (!repeats_x (points, i))
+        cairo_line_to (cr, pixel.x, pixel.y);
+      if (i + 1 < self->points->len && points[i + 1].line == pixel.line)
+        continue;
+      set_color (cr, &color, self->legend.n_lines > 0 ? GROUP_LINE_ALPHA : LINE_ALPHA);
+      cairo_stroke (cr);
+    }
+}
+
+static void
+draw_dots (const InfScatter *self, const Frame *frame, cairo_t *cr, const InfScatterStyle *style)
+{
   for (guint i = 0; i < self->points->len; i++)
     {
       Point pixel = project (frame, g_array_index (self->points, Point, i));
+      GdkRGBA color = get_color (self, pixel.line, style);
 
+      set_color (cr, &color, 1);
       cairo_arc (cr, pixel.x, pixel.y, DOT_RADIUS, 0, 2 * G_PI);
       cairo_fill (cr);
     }
 }
 
-/* Sets the pixels of one mask, because Cairo would take too long to fill each square. */
+/* Returns: (transfer full): the color of each line, as an opaque pixel of %CAIRO_FORMAT_ARGB32 */
+static guint32 *
+list_pixel_colors (const InfScatter *self, const InfScatterStyle *style)
+{
+  guint n_lines = MAX (self->legend.n_lines, 1);
+  guint32 *pixels = g_new (guint32, n_lines);
+
+  for (guint i = 0; i < n_lines; i++)
+    {
+      GdkRGBA color = get_color (self, i, style);
+
+      pixels[i] = 0xff000000u | (guint32)(color.red * G_MAXUINT8) << 16
+                  | (guint32)(color.green * G_MAXUINT8) << 8 | (guint32)(color.blue * G_MAXUINT8);
+    }
+  return pixels;
+}
+
+/* Sets the pixels of one image, because Cairo would take too long to fill each square. */
 static void
-draw_squares (const InfScatter *self, const Frame *frame, cairo_t *cr, const GdkRGBA *color)
+draw_squares (const InfScatter *self, const Frame *frame, cairo_t *cr, const InfScatterStyle *style)
 {
   const graphene_rect_t *area = &frame->area;
-  cairo_surface_t *mask = cairo_image_surface_create (
-      CAIRO_FORMAT_A8, (int)(area->origin.x + area->size.width) + SQUARE_PX,
+  cairo_surface_t *image = cairo_image_surface_create (
+      CAIRO_FORMAT_ARGB32, (int)(area->origin.x + area->size.width) + SQUARE_PX,
       (int)(area->origin.y + area->size.height) + SQUARE_PX);
-  guint8 *pixels = cairo_image_surface_get_data (mask);
-  gsize stride = (gsize)cairo_image_surface_get_stride (mask);
+  guint32 *pixels = (void *)cairo_image_surface_get_data (image);
+  gsize stride = (gsize)cairo_image_surface_get_stride (image) / sizeof *pixels;
+  g_autofree guint32 *colors = list_pixel_colors (self, style);
 
   for (guint i = 0; pixels && i < self->points->len; i++)
     {
       Point pixel = project (frame, g_array_index (self->points, Point, i));
+      guint32 *corner = pixels + (gsize)pixel.y * stride + (gsize)pixel.x;
 
       for (gsize down = 0; down < SQUARE_PX; down++)
-        memset (pixels + ((gsize)pixel.y + down) * stride + (gsize)pixel.x, G_MAXUINT8, SQUARE_PX);
+        for (gsize right = 0; right < SQUARE_PX; right++)
+          corner[down * stride + right] = colors[pixel.line];
     }
-  cairo_surface_mark_dirty (mask);
-  set_color (cr, color, 1);
-  cairo_mask_surface (cr, mask, -SQUARE_PX / 2, -SQUARE_PX / 2);
-  cairo_surface_destroy (mask);
+  cairo_surface_mark_dirty (image);
+  cairo_set_source_surface (cr, image, -SQUARE_PX / 2, -SQUARE_PX / 2);
+  cairo_paint (cr);
+  cairo_surface_destroy (image);
 }
 
 static void
@@ -382,10 +465,14 @@ inf_scatter_draw (const InfScatter *self, cairo_t *cr, const InfScatterStyle *st
   frame_init (&frame, self, style);
   draw_ticks (self, &frame, cr, style);
   draw_titles (self, &frame, cr, style);
+  if (self->legend.n_lines > 0)
+    inf_legend_draw (&self->legend, frame.layout, style->width, cr, &style->text);
+  if (self->is_joined)
+    draw_lines (self, &frame, cr, style);
   if (self->points->len <= MAX_DOTS)
-    draw_dots (self, &frame, cr, &style->accent);
+    draw_dots (self, &frame, cr, style);
   else
-    draw_squares (self, &frame, cr, &style->accent);
+    draw_squares (self, &frame, cr, style);
   draw_ring (self, &frame, cr, style);
 }
 

@@ -37,6 +37,7 @@ typedef struct
 typedef struct _InfScatter InfScatter;
 
 InfScatter *inf_scatter_new (const InfScatterColumn *x, const InfScatterColumn *y, guint n_rows);
+void inf_scatter_group (InfScatter *self, const char *title, char **labels, const guint *groups);
 void inf_scatter_free (InfScatter *self);
 
 guint inf_scatter_count_omitted (const InfScatter *self);

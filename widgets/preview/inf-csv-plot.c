@@ -3,17 +3,21 @@
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-file-prompt.h"
 #include "widgets/plot/inf-scatter.h"
+#include "widgets/preview/inf-csv-rows.h"
 
 #include <glib/gi18n.h>
+#include <math.h>
+
+#define MAX_LINES 1000
 
 /* The choice of what one axis shows. */
 typedef struct
 {
   GtkDropDown *chooser;
-  guint columns[INF_CSV_MAX_COLUMNS + 1]; /* for each item of @chooser */
+  guint columns[INF_CSV_MAX_TABLE_COLUMNS + 1]; /* for each item of @chooser */
   guint n_columns;
   guint column;
-  gboolean is_user_choice;
+  char *chosen_title; /* NULL until the user has chosen a column */
   gboolean is_logarithmic;
 } Choice;
 
@@ -21,13 +25,16 @@ typedef struct
  * InfCsvPlot:
  *
  * A plot of one numeric column of an #InfCsv against another. It is hidden if there is nothing to
- * plot. Emits "row-chosen" with the row of a point that the user has clicked.
+ * plot. Emits "row-chosen" with the row of a point that the user has clicked, and "axes-chosen"
+ * when the user has changed an axis.
  */
 struct _InfCsvPlot
 {
   GtkBox parent_instance;
 
   InfCsv *csv;
+  GArray *rows; /* those that are plotted */
+  InfCsvRange parameters;
   InfScatter *scatter;
   Choice x;
   Choice y;
@@ -64,6 +71,59 @@ get_data (InfCsvPlot *self, const Choice *choice)
   };
 }
 
+/* Gives each value of @column its own line, unless there is one value, or one for each point. */
+static gboolean
+try_grouping (InfCsvPlot *self, const GArray *plotted, guint column)
+{
+  g_auto (InfCsvGroups) groups = {};
+
+  if (column == self->x.column || column == self->y.column)
+    return FALSE;
+  if (!inf_csv_rows_group (self->csv, plotted, column, MAX_LINES, &groups))
+    return FALSE;
+  guint n_groups = g_strv_length (groups.labels);
+  if (n_groups < 2 || n_groups == plotted->len)
+    return FALSE;
+  inf_scatter_group (self->scatter, get_label (self->csv, column), groups.labels, groups.of_row);
+  return TRUE;
+}
+
+/* A numeric parameter is more often what the user has varied than a text is. */
+static void
+group_points (InfCsvPlot *self, const GArray *plotted)
+{
+  for (guint column = self->parameters.start; column < self->parameters.end; column++)
+    if (self->csv->columns[column].numbers && try_grouping (self, plotted, column))
+      return;
+  for (guint column = self->parameters.start; column < self->parameters.end; column++)
+    if (!self->csv->columns[column].numbers && try_grouping (self, plotted, column))
+      return;
+}
+
+static void
+make_scatter (InfCsvPlot *self)
+{
+  guint n_rows = self->csv->rows->len;
+  const InfScatterColumn x = get_data (self, &self->x);
+  InfScatterColumn y = get_data (self, &self->y);
+  g_autofree double *values = g_new (double, n_rows);
+  g_autoptr (GArray) plotted = g_array_new (FALSE, FALSE, sizeof (guint));
+
+  for (guint row = 0; row < n_rows; row++)
+    values[row] = NAN;
+  for (guint i = 0; i < self->rows->len; i++)
+    {
+      guint row = g_array_index (self->rows, guint, i);
+
+      values[row] = y.values[row];
+      if (isfinite (values[row]) && (!x.values || isfinite (x.values[row])))
+        g_array_append_val (plotted, row);
+    }
+  y.values = values;
+  self->scatter = inf_scatter_new (&x, &y, n_rows);
+  group_points (self, plotted);
+}
+
 static void
 update_plot (InfCsvPlot *self)
 {
@@ -71,8 +131,7 @@ update_plot (InfCsvPlot *self)
   if (!self->csv || self->y.column == INF_CSV_NO_COLUMN)
     return;
 
-  const InfScatterColumn x = get_data (self, &self->x), y = get_data (self, &self->y);
-  self->scatter = inf_scatter_new (&x, &y, self->csv->rows->len);
+  make_scatter (self);
   g_autofree char *description = inf_scatter_describe (self->scatter);
   guint n_omitted = inf_scatter_count_omitted (self->scatter);
   g_autofree char *omission = g_strdup_printf (
@@ -97,8 +156,10 @@ on_chosen (InfCsvPlot *self, GParamSpec *property, GtkDropDown *chooser)
   if (self->is_updating || position >= choice->n_columns)
     return;
   choice->column = choice->columns[position];
-  choice->is_user_choice = TRUE;
+  g_free (choice->chosen_title);
+  choice->chosen_title = g_strdup (inf_csv_get_title (self->csv, choice->column));
   update_plot (self);
+  g_signal_emit_by_name (self, "axes-chosen");
 }
 
 static const PangoFontDescription *
@@ -216,6 +277,8 @@ set_property (GObject *object, guint id, const GValue *value, GParamSpec *proper
 
   choice->is_logarithmic = g_value_get_boolean (value);
   update_plot (self);
+  if (!self->is_updating)
+    g_signal_emit_by_name (self, "axes-chosen");
 }
 
 static void
@@ -226,6 +289,9 @@ inf_csv_plot_dispose (GObject *object)
   inf_file_prompt_close (self);
   g_clear_pointer (&self->scatter, inf_scatter_free);
   g_clear_pointer (&self->csv, inf_csv_unref);
+  g_clear_pointer (&self->rows, g_array_unref);
+  g_clear_pointer (&self->x.chosen_title, g_free);
+  g_clear_pointer (&self->y.chosen_title, g_free);
   G_OBJECT_CLASS (inf_csv_plot_parent_class)->dispose (object);
 }
 
@@ -249,6 +315,8 @@ inf_csv_plot_class_init (InfCsvPlotClass *klass)
   object_class->set_property = set_property;
   g_signal_new ("row-chosen", INF_TYPE_CSV_PLOT, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
                 G_TYPE_NONE, 1, G_TYPE_UINT);
+  g_signal_new ("axes-chosen", INF_TYPE_CSV_PLOT, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 0);
   install_switch (klass, PROP_LOGARITHMIC_X, "logarithmic-x", "plot.logarithmic-x");
   install_switch (klass, PROP_LOGARITHMIC_Y, "logarithmic-y", "plot.logarithmic-y");
   gtk_widget_class_install_action (widget_class, "plot.save", NULL, save_picture);
@@ -304,8 +372,6 @@ set_items (GtkDropDown *chooser, const char *const *labels, guint n_labels)
 static void
 update_choice (InfCsvPlot *self, Choice *choice, InfCsv *csv, guint default_column)
 {
-  const char *chosen
-      = choice->is_user_choice ? inf_csv_get_title (self->csv, choice->column) : NULL;
   const char *labels[G_N_ELEMENTS (choice->columns) + 1] = { 0 };
 
   choice->n_columns = 0;
@@ -316,14 +382,11 @@ update_choice (InfCsvPlot *self, Choice *choice, InfCsv *csv, guint default_colu
     choice->columns[choice->n_columns++] = INF_CSV_NO_COLUMN;
 
   choice->column = default_column;
-  choice->is_user_choice = FALSE;
   for (guint i = 0; i < choice->n_columns; i++)
     {
       labels[i] = get_label (csv, choice->columns[i]);
-      if (g_strcmp0 (inf_csv_get_title (csv, choice->columns[i]), chosen) != 0)
-        continue;
-      choice->column = choice->columns[i];
-      choice->is_user_choice = TRUE;
+      if (g_strcmp0 (inf_csv_get_title (csv, choice->columns[i]), choice->chosen_title) == 0)
+        choice->column = choice->columns[i];
     }
 
   set_items (choice->chooser, labels, choice->n_columns);
@@ -334,23 +397,49 @@ update_choice (InfCsvPlot *self, Choice *choice, InfCsv *csv, guint default_colu
 
 /**
  * inf_csv_plot_set_table:
- * @default_x: a numeric column, or %INF_CSV_NO_COLUMN for the row numbers
- * @default_y: a numeric column, or %INF_CSV_NO_COLUMN for no plot
+ * @rows: (element-type guint): those to plot
  *
  * Plots @csv, which may be a later version of the previous table.
  */
 void
-inf_csv_plot_set_table (InfCsvPlot *self, InfCsv *csv, guint default_x, guint default_y)
+inf_csv_plot_set_table (InfCsvPlot *self, InfCsv *csv, GArray *rows, const InfCsvLayout *layout)
 {
+  g_autoptr (InfCsv) old_csv = self->csv;
+  g_autoptr (GArray) old_rows = self->rows;
+
   self->is_updating = TRUE;
-  update_choice (self, &self->x, csv, default_x);
-  update_choice (self, &self->y, csv, default_y);
+  update_choice (self, &self->x, csv, layout->x);
+  update_choice (self, &self->y, csv, layout->y);
   self->is_updating = FALSE;
 
-  g_clear_pointer (&self->csv, inf_csv_unref);
   self->csv = inf_csv_ref (csv);
+  self->rows = g_array_ref (rows);
+  self->parameters = layout->parameters;
   update_plot (self);
   gtk_widget_set_visible (GTK_WIDGET (self), self->scatter && csv->rows->len > 1);
+}
+
+/* Returns: (transfer floating): the user's choices, as %INF_CSV_PLOT_AXES_TYPE */
+GVariant *
+inf_csv_plot_get_axes (InfCsvPlot *self)
+{
+  return g_variant_new (INF_CSV_PLOT_AXES_TYPE, self->x.chosen_title ?: "",
+                        self->y.chosen_title ?: "", self->x.is_logarithmic, self->y.is_logarithmic);
+}
+
+/* Restores the @axes from inf_csv_plot_get_axes(). Call it before the first table is set. */
+void
+inf_csv_plot_set_axes (InfCsvPlot *self, GVariant *axes)
+{
+  gboolean is_logarithmic_x;
+  gboolean is_logarithmic_y;
+
+  g_assert (!self->csv && !self->x.chosen_title && !self->y.chosen_title);
+  g_variant_get (axes, INF_CSV_PLOT_AXES_TYPE, &self->x.chosen_title, &self->y.chosen_title,
+                 &is_logarithmic_x, &is_logarithmic_y);
+  self->is_updating = TRUE;
+  g_object_set (self, "logarithmic-x", is_logarithmic_x, "logarithmic-y", is_logarithmic_y, NULL);
+  self->is_updating = FALSE;
 }
 
 /* Does nothing unless @column is numeric. */

@@ -64,7 +64,7 @@ read_row (InfCsv *self, Reader *reader)
   for (;;)
     {
       inf_csv_tokenizer_read_cell (&reader->text, cell);
-      if (cells->len < INF_CSV_MAX_COLUMNS)
+      if (cells->len < (reader->has_header ? INF_CSV_MAX_TABLE_COLUMNS : INF_CSV_MAX_COLUMNS))
         {
           g_autofree char *text = make_printable (self, cell);
 

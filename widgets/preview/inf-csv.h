@@ -4,6 +4,7 @@
 
 #define INF_CSV_MAX_ROWS 10000
 #define INF_CSV_MAX_COLUMNS 32
+#define INF_CSV_MAX_TABLE_COLUMNS 112 /* for inf_csv_parse_table() */
 #define INF_CSV_MAX_CELL_BYTES 200
 #define INF_CSV_NO_COLUMN G_MAXUINT
 
@@ -35,7 +36,7 @@ typedef struct
 {
   char **header;
   GPtrArray *rows;
-  InfCsvColumn columns[INF_CSV_MAX_COLUMNS];
+  InfCsvColumn columns[INF_CSV_MAX_TABLE_COLUMNS];
   guint n_columns;
   gboolean lacks_rows;
   gboolean lacks_columns;

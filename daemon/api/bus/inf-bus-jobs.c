@@ -1,4 +1,5 @@
 #include "daemon/api/bus/inf-bus-views.h"
+#include "daemon/api/ops/inf-ops-table.h"
 
 #include "common/inf-error.h"
 #include "discovery/identity/inf-node-name.h"
@@ -185,6 +186,13 @@ handle_open_task_table (InfOp *op, GUnixFDList *received, const char *text, cons
   inf_ops_open_task_table (op, text, state, error);
 }
 
+static void
+handle_open_table (InfOp *op, GUnixFDList *received, const char *project, const char *const *jobs,
+                   const char *sort, const char *format, GError **error)
+{
+  inf_ops_open_table (op, &(InfTableRequest){ project, jobs, sort, format, G_MAXUINT }, error);
+}
+
 static const InfBusMethod methods[] = {
   { "Plan", G_CALLBACK (inf_ops_plan), INF_BUS_OP },
   { "Inspect", G_CALLBACK (inf_ops_inspect), INF_BUS_OP },
@@ -212,6 +220,7 @@ static const InfBusMethod methods[] = {
   { "OpenChannel", G_CALLBACK (handle_open_channel), INF_BUS_OP },
   { "ListArrayTasks", G_CALLBACK (inf_ops_list_array_tasks), INF_BUS_LARGE_OP },
   { "OpenTaskTable", G_CALLBACK (handle_open_task_table), INF_BUS_OP },
+  { "OpenTable", G_CALLBACK (handle_open_table), INF_BUS_OP },
   { "ReadTaskLog", G_CALLBACK (inf_ops_read_task_log) },
   { "CancelTasks", G_CALLBACK (inf_ops_cancel_tasks), INF_BUS_OP },
   { "Remove", G_CALLBACK (handle_remove), INF_BUS_OP },

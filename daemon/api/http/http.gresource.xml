@@ -7,6 +7,7 @@
     <file>page/page.css</file>
     <file>page/page.js</file>
     <file>page/jobs.js</file>
+    <file>page/table.js</file>
     <file alias="page/icon.svg">../../../assets/icons/org.infinitygrid.Client.svg</file>
   </gresource>
 </gresources>

@@ -33,6 +33,7 @@ static const struct
   { "page.css", "text/css; charset=utf-8" },
   { "page.js", "text/javascript; charset=utf-8" },
   { "jobs.js", "text/javascript; charset=utf-8" },
+  { "table.js", "text/javascript; charset=utf-8" },
   { "icon.svg", "image/svg+xml" },
 };
 

@@ -3,6 +3,7 @@
 #include "daemon/api/http/inf-web-upload.h"
 
 #include "common/inf-error.h"
+#include "daemon/api/ops/inf-ops-table.h"
 #include "daemon/node/inf-node-grid.h"
 #include "libinfinity/spec/inf-activation.h"
 #include "libinfinity/spec/inf-job-file.h"
@@ -287,6 +288,43 @@ handle_array_builtins (InfHttpCall *call, InfWeb *web, GError **error)
                               inf_http_call_get_query (call, "state") ?: "", offset, limit, error);
 }
 
+static const char *
+get_table_format (InfHttpCall *call)
+{
+  const char *format = inf_http_call_get_query (call, "format");
+
+  return format ? format : "json";
+}
+
+static void
+send_table (InfOp *op, GVariant *value)
+{
+  gboolean is_json = g_str_equal (get_table_format (op->call), "json");
+  guint n_rows;
+  GBytes *text = inf_ops_get_table (op, &n_rows);
+  g_autofree char *count = g_strdup_printf ("%u", n_rows);
+
+  inf_http_call_set_header (op->call, "X-Total-Count", count);
+  inf_http_call_respond_text (
+      op->call, 200, is_json ? "application/json" : "text/csv; charset=utf-8", g_bytes_ref (text));
+}
+
+static void
+handle_table (InfHttpCall *call, InfWeb *web, GError **error)
+{
+  InfTableRequest request = { .project = inf_http_call_get_query (call, "project") ?: "",
+                              .jobs = inf_http_call_get_query_list (call, "job"),
+                              .sort = inf_http_call_get_query (call, "sort") ?: "",
+                              .format = get_table_format (call),
+                              .max_rows = G_MAXUINT };
+
+  if (!g_str_equal (request.format, "json") && !g_str_equal (request.format, "csv"))
+    inf_error_set (error, INF_ERROR_INVALID, "unknown format '%s'; use json or csv",
+                   request.format);
+  else if (inf_http_call_get_number (call, "limit", &request.max_rows, error))
+    inf_ops_make_table (inf_http_call_begin_op (call, web->node, send_table), &request, error);
+}
+
 static gboolean
 require_query (InfHttpCall *call, const char *key, GError **error)
 {
@@ -397,6 +435,7 @@ handle_credit_history (InfHttpCall *call, InfWeb *web, GError **error)
 }
 
 static const char *const hash_filter[] = { "hash_ids", NULL };
+static const char *const job_filter[] = { "job", NULL };
 static const char *const search_filters[] = { "hash_ids", "file_name", "node_name", NULL };
 
 /* The first matching route is used. A test checks this list against openapi.json. */
@@ -428,6 +467,7 @@ const InfHttpRoute inf_web_routes[] = {
   { "GET", "/api/jobs/{job}/tasks", INF_WEB_CALLER_OWNER, NULL, handle_array_builtins },
   { "DELETE", "/api/jobs/{job}/tasks", INF_WEB_CALLER_OWNER, NULL, handle_cancel_builtins },
   { "GET", "/api/jobs/{job}/tasks/log", INF_WEB_CALLER_OWNER, NULL, handle_builtin_log },
+  { "GET", "/api/table", INF_WEB_CALLER_OWNER, NULL, handle_table, .repeatable = job_filter },
   { "GET", "/api/results", INF_WEB_CALLER_OWNER, NULL, handle_results },
   { "GET", "/api/results/{result}", INF_WEB_CALLER_OWNER, NULL, handle_result },
   { "GET", "/api/results/{result}/output", INF_WEB_CALLER_OWNER, NULL, handle_output },

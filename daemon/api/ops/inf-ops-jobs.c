@@ -22,7 +22,6 @@
 #include "grid/submit/job/inf-defaults.h"
 #include "grid/submit/job/inf-job-status.h"
 #include "grid/submit/plan/inf-job-planner.h"
-#include "grid/submit/task/inf-task-csv.h"
 #include "libinfinity/spec/inf-activation.h"
 #include "libinfinity/spec/inf-array-parameters.h"
 #include "libinfinity/spec/inf-array-tasks.h"
@@ -32,11 +31,9 @@
 #include "results/inf-result-path.h"
 
 #include <gio/gunixfdlist.h>
-#include <sys/mman.h>
 
 #define MAX_LISTED 1000
 #define JOBS_PER_PAGE 20
-#define TASKS_PER_PAGE 10000
 
 /* Replaces the abbreviated ids in a host list with full ids, which no name can imitate later. With
  * @binds_names, also replaces the names of current members, which another node can take after a
@@ -775,14 +772,6 @@ inf_ops_read_job_file (InfOp *op, const char *text, const char *host, const char
     inf_host_files_read_async (runner->hosts, *host ? &id : NULL, file, offset, on_file_read, op);
 }
 
-static gboolean
-check_task_state (const char *state, GError **error)
-{
-  if (*state && !g_strv_contains (inf_array_task_state_names, state))
-    return inf_error_set (error, INF_ERROR_INVALID, "unknown task state '%s'", state);
-  return TRUE;
-}
-
 static InfTaskBrowser *
 get_task_browser (InfNode *node)
 {
@@ -803,83 +792,9 @@ inf_ops_list_array_tasks (InfOp *op, const char *text, const char *state, guint 
   g_autoptr (GVariantBuilder) tasks = g_variant_builder_new (G_VARIANT_TYPE ("aa{sv}"));
   InfTaskQuery query = { state, offset, MIN (limit, MAX_LISTED), add_task_view, tasks };
 
-  if (job && check_task_state (state, error)
+  if (job && inf_task_query_check_state (state, error)
       && inf_task_browser_query (get_task_browser (op->node), job, &query, error))
     inf_op_return (op, g_variant_new ("(uaa{sv})", query.n_matching, tasks), NULL);
-}
-
-/* A table of tasks, which is read in pages and then formatted in a thread. */
-typedef struct
-{
-  const char *job_id;
-  const char *state;
-  guint next;
-  InfTaskCsv *csv;
-} TaskTable;
-
-/* The pages have all tasks, because a task that changed its state would shift the others. */
-static void
-add_task_row (const InfArrayTaskView *task, gpointer user_data)
-{
-  TaskTable *table = user_data;
-
-  if (!*table->state || g_str_equal (table->state, inf_array_task_state_names[task->state]))
-    inf_task_csv_add (table->csv, task);
-}
-
-/* The table can be larger than a D-Bus message. */
-static gboolean
-write_task_table (InfOp *op, GError **error)
-{
-  const TaskTable *table = op->data;
-  g_autoptr (GBytes) csv = inf_task_csv_finish (table->csv);
-  inf_autofd int fd = memfd_create ("tasks.csv", MFD_CLOEXEC);
-
-  if (fd < 0 || !inf_fd_pwrite_all (fd, g_bytes_get_data (csv, NULL), g_bytes_get_size (csv), 0))
-    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot write the table of tasks");
-  if (g_unix_fd_list_append (op->fds, fd, error) < 0)
-    return FALSE;
-  return inf_op_set_value (op, g_variant_new_handle (0));
-}
-
-static gboolean
-read_task_page (gpointer user_data)
-{
-  InfOp *op = user_data;
-  TaskTable *table = op->data;
-  GError *error = NULL;
-  g_autoptr (InfJob) job = inf_ops_find_job (op->node, table->job_id, &error);
-  InfTaskQuery query = { "", table->next, TASKS_PER_PAGE, add_task_row, table };
-
-  if (!job || !inf_task_browser_query (get_task_browser (op->node), job, &query, &error))
-    {
-      inf_op_return (op, NULL, error);
-      return G_SOURCE_REMOVE;
-    }
-  table->next += TASKS_PER_PAGE;
-  if (table->next < query.n_matching)
-    return G_SOURCE_CONTINUE;
-  inf_op_run_in_thread (op, write_task_table, NULL);
-  return G_SOURCE_REMOVE;
-}
-
-/* Returns the descriptor of a file that has the job's tasks as CSV. */
-void
-inf_ops_open_task_table (InfOp *op, const char *text, const char *state, GError **error)
-{
-  g_autoptr (InfJob) job = inf_ops_find_job (op->node, text, error);
-
-  if (!job || !check_task_state (state, error))
-    return;
-  const TaskTable table = {
-    .job_id = inf_op_own (op, g_strdup (job->id_text), g_free),
-    .state = state,
-    .csv = inf_op_own (op, inf_task_csv_new (job->spec->each_line != NULL),
-                       (GDestroyNotify)inf_task_csv_free),
-  };
-  inf_op_set_data (op, &table, sizeof table);
-  op->fds = inf_op_own (op, g_unix_fd_list_new (), g_object_unref);
-  inf_op_add_timeout (op, 0, read_task_page);
 }
 
 GVariant *

@@ -98,7 +98,6 @@ void inf_ops_read_job_file (InfOp *op, const char *text, const char *host, const
                             guint64 offset, GError **error);
 void inf_ops_list_array_tasks (InfOp *op, const char *text, const char *state, guint offset,
                                guint limit, GError **error);
-void inf_ops_open_task_table (InfOp *op, const char *text, const char *state, GError **error);
 GVariant *inf_ops_read_task_log (InfNode *node, const char *text, guint index, guint64 offset,
                                  GError **error);
 void inf_ops_cancel_tasks (InfOp *op, const char *text, const char *indices, GError **error);

@@ -348,6 +348,7 @@ describe_job (InfNode *node, InfJob *job, const InfRecordType *type, GPtrArray *
     .command = command,
     .folder = spec->working_dir,
     .git_head = findings->git_head,
+    .project = spec->working_dir ? inf_job_spec_get_project_dir (spec) : NULL,
     .uses_mpi = job->uses_mpi || !inf_job_spec_is_one_process (spec),
     .n_cores = inf_job_is_array (job) ? 0 : count_slots (usage),
     .cpu_us = status.resources.cpu_us,

@@ -37,7 +37,7 @@
  *
  * POSITION counts the steps from 0, and STATE is that of an array task. After a failure, "AGE AGE
  * PATH" follows MICROSECONDS: how long before the end the step wrote its last error line and its
- * last file, and that file if it is known. */
+ * last file, and that file if it is known. After a success, the lines are its last output. */
 #define INF_STEP_REPORT_SEPARATOR "␤"
 #define INF_STEP_MAX_QUEUED 1000000
 /* In a workflow's step: the lines of its host file, separated by commas, and its private files. */

@@ -64,7 +64,7 @@ typedef struct
   const char *nodes;     /* the names of its hosts, if it has started in this attempt */
   long long start_us;    /* like start_s, if it has started in this attempt */
   long long run_us;      /* if it has also ended in this attempt */
-  char *error_lines;     /* of a failure that is not reported yet, or NULL */
+  char *error_lines;     /* or the output of a success; NULL once they are reported */
   InfStepEnding *ending; /* likewise */
   bool is_reported;      /* in its current state */
   bool is_requeued;      /* by scontrol; it is still running */

@@ -471,6 +471,28 @@ read_error_file (void)
   close (fd);
 }
 
+/* Puts the last whole lines of the output file into the result, because they have the answers.
+ * @start_bytes: the size of the file before the step, which may append to it */
+static void
+read_output_file (off_t start_bytes)
+{
+  char path[32];
+  char text[sizeof result.last_output];
+
+  snprintf (path, sizeof path, "/proc/self/fd/%d", output_file);
+  int fd = open (path, O_RDONLY);
+  if (fd < 0)
+    return;
+  off_t offset = MAX (lseek (fd, 0, SEEK_END) - (off_t)sizeof text + 1, start_bytes);
+  ssize_t n_read = pread (fd, text, sizeof text - 1, offset);
+  close (fd);
+  text[MAX (n_read, 0)] = '\0';
+  for (char *c = text; *c; c++)
+    if (*c == '\r')
+      *c = '\n';
+  strcpy (result.last_output, offset > start_bytes ? text + strcspn (text, "\n") : text);
+}
+
 static void
 keep_last_lines (void)
 {
@@ -553,6 +575,8 @@ inf_workflow_step_serve (int fd, const InfStepFrame *frame)
   /* Errors that would go to /dev/null go to the pipe instead, for the job's log. */
   bool has_error_file = is_ready && is_regular_file (error_file);
   int error_fd = has_error_file ? error_file : errors[1];
+  bool has_output_file = is_ready && is_regular_file (output_file);
+  off_t output_start_bytes = has_output_file ? lseek (output_file, 0, SEEK_END) : 0;
   result.status = EXIT_FAILURE;
   struct timespec start_time;
   clock_gettime (CLOCK_REALTIME, &start_time);
@@ -572,6 +596,8 @@ inf_workflow_step_serve (int fd, const InfStepFrame *frame)
     dprintf (error_fd, "infinity: this step reached its time limit\n");
   else if (is_ready && result.status != 0)
     describe_ending (start_us, inf_step_timespec_to_us (&start_time));
+  if (has_output_file && result.status == 0)
+    read_output_file (output_start_bytes);
   if (has_error_file)
     read_error_file ();
   read_all_errors (errors[0]);

@@ -28,7 +28,8 @@ typedef struct
   unsigned char signal; /* that has killed the script, or 0 */
   unsigned char has_timed_out;
   InfStepEnding ending;
-  char last_lines[8192]; /* of its error output */
+  char last_output[1000]; /* the last whole lines of its output, if it has succeeded */
+  char last_lines[8192];  /* of its error output */
 } InfStepResult;
 
 int inf_workflow_step_serve (int fd, const InfStepFrame *frame);

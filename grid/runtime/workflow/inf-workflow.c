@@ -141,6 +141,8 @@ end_step (InfQueuedStep *step, const InfStepResult *result)
   else if (strstr (lines, ": command not found") || strstr (lines, ": not found"))
     fprintf (stderr, "Step %s (%s) did not find a command:\n%s\n",
              inf_workflow_query_format_id (step), step->submission->options.name, lines);
+  if (state == INF_QUEUED_COMPLETED)
+    step->error_lines = inf_step_need (strndup (result->last_output, sizeof result->last_output));
   inf_workflow_queue_mark_ended (step, state);
 }
 

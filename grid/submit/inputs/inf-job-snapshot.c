@@ -9,6 +9,7 @@
 #include "grid/detect/inf-hash-cache.h"
 #include "grid/detect/inf-script-survey.h"
 #include "grid/lease/inf-stored-list.h"
+#include "grid/submit/inputs/inf-code-version.h"
 #include "grid/submit/inputs/inf-git-stub.h"
 #include "grid/submit/inputs/inf-stored-output.h"
 #include "libinfinity/spec/inf-job-folder.h"
@@ -499,6 +500,7 @@ inf_job_snapshot_take (const InfJobSpec *spec, InfJobFindings *findings, InfInpu
                               (const char *const *)scan->skipped->pdata, scan->skipped->len);
   inf_set_string (&findings->git_head,
                   inf_work_tree_read_head (inf_job_spec_get_working_dir (spec), NULL));
+  inf_code_version_find (spec, scan, findings);
   inf_git_stubs_find (snapshot, spec, findings);
   findings->divided_bytes = scan->divided_bytes;
   findings->n_skipped = scan->skipped->len;

@@ -15,6 +15,7 @@
 #define MAX_NAME_BYTES 64
 /* Later failures of an attempt keep only their exit status, which bounds the memory. */
 #define MAX_ERROR_LINES 10000
+#define MAX_ANSWERS 100000
 
 /* The fields of a report; see INF_STEP_REPORT_SEPARATOR. */
 enum
@@ -33,7 +34,7 @@ typedef struct
   gint64 run_us;
   const char *hosts;
   const char *name;
-  const char *error_line;
+  const char *error_line; /* or the answer of a step that is done */
 } Step;
 
 static const InfField step_fields[] = {
@@ -55,6 +56,7 @@ struct _InfStepTable
   InfJob *job;
   GPtrArray *steps; /* of Step, in the order of submission */
   guint n_error_lines;
+  guint n_answers;
   gboolean is_saved;
 };
 
@@ -105,6 +107,7 @@ inf_step_table_begin_attempt (InfStepTable *self)
 {
   g_ptr_array_set_size (self->steps, 0);
   self->n_error_lines = 0;
+  self->n_answers = 0;
   self->is_saved = FALSE;
   inf_step_table_summarize (self);
 }
@@ -130,6 +133,17 @@ choose_error_line (const Step *step, const char *ending, char **lines)
     inf_epilogue_set_last_file (&epilogue, rest + 1, strlen (rest + 1), end_us - file_age_us);
   inf_epilogue_set_time (&epilogue, end_us);
   return inf_task_line_for_failure (&epilogue, step->exit_status);
+}
+
+/* Returns: (transfer full) (nullable): the answer in the last @lines of a step's output */
+static char *
+choose_answer (char **lines)
+{
+  g_autoptr (InfTaskLines) reader = inf_task_lines_new ();
+  g_autofree char *text = g_strjoinv ("\n", lines);
+
+  inf_task_lines_add (reader, text, strlen (text), FALSE);
+  return inf_task_lines_finish (reader, 0);
 }
 
 /* Applies the @text of an %INF_PROGRESS_STEP line, unless it is invalid. */
@@ -170,6 +184,13 @@ inf_step_table_add_report (InfStepTable *self, const char *text)
     {
       step.error_line = error_line;
       self->n_error_lines++;
+    }
+  g_autofree char *answer
+      = step.state == INF_ARRAY_TASK_DONE ? choose_answer (fields + FIRST_ERROR_LINE) : NULL;
+  if (answer && self->n_answers < MAX_ANSWERS)
+    {
+      step.error_line = answer;
+      self->n_answers++;
     }
   inf_record_list_add (self->steps, &step_type, &step);
   /* This moves the new step into the place of its earlier report. */
@@ -258,7 +279,7 @@ inf_step_table_query (const InfStepTable *self, InfTaskQuery *query)
       if (!inf_task_query_count (query, step->state))
         continue;
       g_autoptr (InfCause) cause = has_failed ? explain_failure (step) : NULL;
-      g_autofree char *reason = inf_task_line_format_reason (step->error_line);
+      g_autofree char *reason = inf_task_line_format_reason (has_failed ? step->error_line : NULL);
       const InfArrayTaskView view = {
         .index = step->id,
         .value = step->name,
@@ -266,6 +287,7 @@ inf_step_table_query (const InfStepTable *self, InfTaskQuery *query)
         .host = step->hosts,
         .run_us = step->run_us,
         .exit_status = has_exited ? (int)step->exit_status : -1,
+        .answer = step->state == INF_ARRAY_TASK_DONE ? step->error_line : NULL,
         .reason = reason,
         .cause = cause,
       };
@@ -279,7 +301,8 @@ inf_step_table_query (const InfStepTable *self, InfTaskQuery *query)
  *
  * Steps write their output to files, so this is all that the submitter has of it.
  *
- * Returns: (transfer full) (nullable): the last error line of the step with @id, from @offset on
+ * Returns: (transfer full) (nullable): the last error line or the answer of the step with @id, from
+ *   @offset on
  */
 GBytes *
 inf_step_table_read_error (const InfStepTable *self, guint id, guint64 offset, GError **error)

@@ -1,6 +1,7 @@
 #include "grid/submit/task/inf-task-lines.h"
 
 #include "common/inf-sanitize.h"
+#include "grid/submit/task/inf-line-answers.h"
 #include "libinfinity/views/inf-progress-line.h"
 #include "libinfinity/views/inf-report-filter.h"
 
@@ -27,7 +28,9 @@ take_report (InfTaskLines *self, const InfProgressLine *line)
 {
   if (line->kind != INF_PROGRESS_ANSWER)
     return;
-  inf_set_string (&self->answer, g_strndup (line->text, strcspn (line->text, " ")));
+  g_autofree char *word = g_strndup (line->text, strcspn (line->text, " "));
+  const char *rest = line->text + strlen (word);
+  inf_set_string (&self->answer, inf_line_answers_from_report (word, rest + strspn (rest, " ")));
 }
 
 static void

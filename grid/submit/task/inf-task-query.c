@@ -1,5 +1,7 @@
 #include "grid/submit/task/inf-task-query.h"
 
+#include "common/inf-error.h"
+
 /* Counts the next task, which has @state. Returns: whether the query's function must get it */
 gboolean
 inf_task_query_count (InfTaskQuery *query, InfArrayTaskState state)
@@ -8,4 +10,13 @@ inf_task_query_count (InfTaskQuery *query, InfArrayTaskState state)
     return FALSE;
   query->n_matching++;
   return query->n_matching > query->offset && query->n_matching - query->offset <= query->limit;
+}
+
+/* Checks the `state` that a client has sent for a query. */
+gboolean
+inf_task_query_check_state (const char *state, GError **error)
+{
+  if (*state && !g_strv_contains (inf_array_task_state_names, state))
+    return inf_error_set (error, INF_ERROR_INVALID, "unknown task state '%s'", state);
+  return TRUE;
 }

@@ -25,3 +25,4 @@ typedef struct
 } InfTaskQuery;
 
 gboolean inf_task_query_count (InfTaskQuery *query, InfArrayTaskState state);
+gboolean inf_task_query_check_state (const char *state, GError **error);

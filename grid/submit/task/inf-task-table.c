@@ -1,6 +1,7 @@
 #include "grid/submit/task/inf-task-table.h"
 
 #include "grid/submit/job/inf-job-status.h"
+#include "grid/submit/task/inf-line-answers.h"
 #include "grid/submit/task/inf-task-lines.h"
 #include "grid/submit/task/inf-task-summary.h"
 #include "libinfinity/spec/inf-array-tasks.h"
@@ -401,9 +402,10 @@ get_only_task_state (InfJobState state)
   return INF_ARRAY_TASK_CANCELLED;
 }
 
-/* Like inf_task_table_query() for a plain job, whose only task has the job's state. */
+/* Like inf_task_table_query() for a plain job, whose only task has the job's state.
+ * @last_line: (nullable): its answer, unless it has printed an `@infinity answer` */
 void
-inf_task_query_only (const InfJob *job, InfTaskQuery *query)
+inf_task_query_only (const InfJob *job, const char *last_line, InfTaskQuery *query)
 {
   g_auto (InfJobStatus) status = { 0 };
 
@@ -422,7 +424,11 @@ inf_task_query_only (const InfJob *job, InfTaskQuery *query)
     view.reason = status.reason;
   if (status.state == INF_JOB_FAILED)
     view.cause = job->cause;
-  view.answer = status.program.answer;
+  g_autofree char *report
+      = status.program.answer
+            ? inf_line_answers_from_report (status.program.answer, status.program.answer_label)
+            : NULL;
+  view.answer = report ? report : last_line;
 
   if (inf_task_query_count (query, view.state))
     query->func (&view, query->user_data);

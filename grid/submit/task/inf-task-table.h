@@ -80,6 +80,6 @@ const InfTaskRow **inf_task_table_list_rows (const InfTaskTable *table);
 void inf_task_table_summarize (const InfTaskTable *table, const InfTaskRow **rows,
                                InfArrayView *view);
 void inf_task_table_query (const InfTaskTable *table, const InfTaskRow **rows, InfTaskQuery *query);
-void inf_task_query_only (const InfJob *job, InfTaskQuery *query);
+void inf_task_query_only (const InfJob *job, const char *last_line, InfTaskQuery *query);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfTaskTable, inf_task_table_free)

@@ -2,6 +2,7 @@
 
 #include "tests/widgets/inf-gui-test.h"
 #include "widgets/preview/inf-csv-plot.h"
+#include "widgets/preview/inf-csv-rows.h"
 
 #include <gdk-pixbuf/gdk-pixbuf.h>
 #include <glib/gstdio.h>
@@ -144,12 +145,13 @@ test_plot_keeps_long_column (Fixture *fixture, gconstpointer data)
                              "validation_accuracy_of_top_9\n1,10,50,90\n2,11,51,91\n";
   g_autoptr (GBytes) bytes = g_bytes_new_static (text, strlen (text));
   g_autoptr (InfCsv) csv = inf_csv_parse_table (bytes);
+  g_autoptr (GArray) rows = inf_csv_rows_select (csv, &(InfCsvQuery){});
   g_autoptr (InfCsvPlot) plot = g_object_ref_sink (g_object_new (INF_TYPE_CSV_PLOT, NULL));
 
   g_assert_cmpstr (csv->columns[3].label, ==, "validation_a…acy_of_top_9");
-  inf_csv_plot_set_table (plot, csv, 0, 3);
+  inf_csv_plot_set_table (plot, csv, rows, &(InfCsvLayout){ .x = 0, .y = 3 });
   inf_csv_plot_choose_y (plot, 1);
-  inf_csv_plot_set_table (plot, csv, 0, 3);
+  inf_csv_plot_set_table (plot, csv, rows, &(InfCsvLayout){ .x = 0, .y = 3 });
   gtk_test_accessible_assert_property (
       inf_gui_test_find (GTK_WIDGET (plot), GTK_TYPE_DRAWING_AREA, NULL),
       GTK_ACCESSIBLE_PROPERTY_DESCRIPTION,

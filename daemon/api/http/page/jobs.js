@@ -284,7 +284,9 @@ async function updateJobs() {
     if (tasks.length)
       showTask();
   }
-  list("jobs", await fetchJson(`/api/jobs?limit=${SHOWN}`), (job) => job.id, showJob);
+  const jobs = await fetchJson(`/api/jobs?limit=${SHOWN}`);
+  list("jobs", jobs, (job) => job.id, showJob);
+  await updateTable(jobs);
   if (tasks.length)
     await updatePlan();
   if ($("log-dialog").open)

@@ -1,13 +1,25 @@
-#include "grid/submit/task/inf-task-csv.h"
+#include "grid/submit/task/inf-job-table.h"
 
 #include "grid/submit/task/inf-task-lines.h"
 
 #include <string.h>
 
-static char *
-finish (InfTaskCsv *csv)
+static InfJobTable *
+new_table (gboolean has_lines)
 {
-  g_autoptr (GBytes) bytes = inf_task_csv_finish (csv);
+  g_autoptr (InfJobSpec) spec = inf_job_spec_new (INF_PROGRAM_OWN, "/sim");
+  g_autoptr (InfJobFindings) findings = inf_job_findings_new ();
+  InfJobTable *table = inf_job_table_new (INF_JOB_TABLE_TASKS);
+
+  spec->each_line = has_lines ? g_strdup ("/lines") : NULL;
+  inf_job_table_begin_job (table, &(InfJobTableJob){ "sim-1", 0, spec, findings });
+  return table;
+}
+
+static char *
+finish (InfJobTable *csv)
+{
+  g_autoptr (GBytes) bytes = inf_sheet_write (inf_job_table_finish (csv), INF_SHEET_CSV, G_MAXUINT);
 
   return g_strndup (g_bytes_get_data (bytes, NULL), g_bytes_get_size (bytes));
 }
@@ -16,9 +28,10 @@ finish (InfTaskCsv *csv)
 static char *
 format_task (const char *line, const char *answer)
 {
-  g_autoptr (InfTaskCsv) csv = inf_task_csv_new (line != NULL);
+  g_autoptr (InfJobTable) csv = new_table (line != NULL);
 
-  inf_task_csv_add (csv, &(InfArrayTaskView){ 7, line, INF_ARRAY_TASK_DONE, .answer = answer });
+  inf_job_table_add_task (csv,
+                          &(InfArrayTaskView){ 7, line, INF_ARRAY_TASK_DONE, .answer = answer });
   return finish (csv);
 }
 
@@ -33,10 +46,10 @@ test_rows (void)
     { 5, "0.5", INF_ARRAY_TASK_RUNNING, "elm", 9000 },
     { 6, "0.6", INF_ARRAY_TASK_QUEUED },
   };
-  g_autoptr (InfTaskCsv) csv = inf_task_csv_new (FALSE);
+  g_autoptr (InfJobTable) csv = new_table (FALSE);
 
   for (guint i = 0; i < G_N_ELEMENTS (tasks); i++)
-    inf_task_csv_add (csv, &tasks[i]);
+    inf_job_table_add_task (csv, &tasks[i]);
   g_autofree char *text = finish (csv);
   g_assert_cmpstr (text, ==,
                    "task,value,state,loss,top,time_s,host,failure,output\n"
@@ -66,7 +79,15 @@ test_answers (void)
     { "Result: Accuracy: 88%, <E> = -1.5.", ",Accuracy,<E>", ",88,-1.5" },
     { "{\"loss\": 0.5, \"name\": \"x\"}", ",loss", ",0.5" },
     { "(β=2) E(0) = 3", ",β,E(0)", ",2,3" },
-    { "train loss=1 test loss=2 state=3", ",loss,loss_2,state_2", ",1,2,3" },
+    { "loss=1 loss=2 state=3", ",loss,loss_2,state_2", ",1,2,3" },
+    { "train loss=1 test loss=2", ",train_loss,test_loss", ",1,2" },
+    { "The mean energy: 4.2 eV gap = 3 at step=5", ",mean_energy,gap,step", ",4.2,3,5" },
+    { "Epoch 3 loss=0.2", ",loss", ",0.2" },
+    { "[1] 0.53", ",answer", ",0.53" },
+    { "[13]  1.5 NaN", ",answer,answer_2", ",1.5,NaN" },
+    { "[1] \"rate = 2\"", ",rate", ",2" },
+    { "-nan", ",answer", ",nan" },
+    { "loss: nan, low = -inf, Status: information", ",loss,low", ",nan,-inf" },
     /* A part of a number must not pass for the number. */
     { "n = 1,234 m=0.12… k=3k", ",n,m,k", ",\"1,234\",0.12…,3k" },
     { "n = 1 234 567 m=1'234", ",n,m", ",1 234 567,1'234" },
@@ -90,6 +111,67 @@ test_answers (void)
       if (!g_str_has_prefix (text, header) || !strstr (text, row))
         g_error ("'%s' gives:\n%s", cases[i].line, text);
     }
+}
+
+static void
+test_units (void)
+{
+  static const struct
+  {
+    const char *first;
+    const char *second;
+    const char *cells; /* the answer and the unit of both rows */
+  } cases[] = {
+    { "t = 900 ms", "t = 1.2 s", "900 ms 1200 ms" },
+    { "1.2 s", "900ms", "1.2 s 0.9 s" },
+    { "t: 2 min.", "t: 30 s, done", "2 min 0.5 min" },
+    { "m = 1 GiB", "m = 512 MiB", "1 GiB 0.5 GiB" },
+    { "E = 4.2 +/- 0.1 eV", "E = 1 (keV)", "4.2 eV 1000 eV" },
+    { "E = 4 kcal/mol", "E = 5 kJ/mol", "4 kcal/mol 5 kJ/mol" },
+    { "x = 3 m", "x = 3 s", "3 m 3 s" },
+    { "x = 88%", "x = 0.9 in all", "88 % 0.9 " },
+  };
+
+  for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
+    {
+      g_autoptr (InfJobTable) csv = new_table (FALSE);
+
+      inf_job_table_add_task (csv, &(InfArrayTaskView){ 1, .answer = cases[i].first });
+      inf_job_table_add_task (csv, &(InfArrayTaskView){ 2, .answer = cases[i].second });
+      g_autofree char *text = finish (csv);
+      g_autoptr (GRegex) row
+          = g_regex_new ("^\\d,\\d,queued,([^,]*),.*,(.*)\\n", G_REGEX_MULTILINE, 0, NULL);
+      g_autofree char *cells
+          = g_regex_replace (row, strchr (text, '\n') + 1, -1, 0, " \\1 \\2", 0, NULL);
+
+      g_assert_nonnull (strstr (text, "_unit\n"));
+      g_assert_cmpstr (cells + 1, ==, cases[i].cells);
+    }
+}
+
+static void
+test_reported_unit (void)
+{
+  static const char *const cases[][2] = { { "@infinity answer 900 ms\n", "900 ms" },
+                                          { "@infinity answer 6 Sum of 3\n", "6" },
+                                          { "@infinity answer 7 A prime\n", "7" } };
+
+  for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
+    {
+      g_autoptr (InfTaskLines) lines = inf_task_lines_new ();
+
+      inf_task_lines_add (lines, cases[i][0], strlen (cases[i][0]), FALSE);
+      g_autofree char *answer = inf_task_lines_finish (lines, 0);
+      g_assert_cmpstr (answer, ==, cases[i][1]);
+    }
+}
+
+static void
+test_own_value_is_no_name (void)
+{
+  g_autofree char *text = format_task ("Alice", "Alice score=5");
+
+  g_assert_true (g_str_has_prefix (text, "task,value,state,score,"));
 }
 
 static void
@@ -121,6 +203,7 @@ test_words (void)
     { "1,, 3", "task,value,value_1,value_2,value_3,state,time_s,host\n7,\"1,, 3\",1,,3,done" },
     { "x n=2 --rate -0.1",
       "task,value,value_1,n,rate,state,time_s,host\n7,x n=2 --rate -0.1,x,2,-0.1," },
+    { "1 -abc", "task,value,value_1,value_2,state,time_s,host\n7,1 -abc,1,'-abc,done" },
     { "0.5", "task,value,state,time_s,host\n7,0.5,done" },
   };
 
@@ -165,14 +248,14 @@ test_no_formulas (void)
 static void
 test_columns_are_bounded (void)
 {
-  g_autoptr (InfTaskCsv) csv = inf_task_csv_new (FALSE);
+  g_autoptr (InfJobTable) csv = new_table (FALSE);
 
   for (guint i = 0; i < 1000; i++)
     {
       g_autofree char *line = g_strdup_printf ("name%u=1", i);
 
-      inf_task_csv_add (csv,
-                        &(InfArrayTaskView){ i, .state = INF_ARRAY_TASK_DONE, .answer = line });
+      inf_job_table_add_task (
+          csv, &(InfArrayTaskView){ i, .state = INF_ARRAY_TASK_DONE, .answer = line });
     }
   g_autofree char *text = finish (csv);
   g_assert_nonnull (strstr (text, ",name15,time_s,host,output\n"));
@@ -185,6 +268,9 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/task-csv/rows", test_rows);
   g_test_add_func ("/task-csv/answers", test_answers);
+  g_test_add_func ("/task-csv/units", test_units);
+  g_test_add_func ("/task-csv/reported-unit", test_reported_unit);
+  g_test_add_func ("/task-csv/own-value-is-no-name", test_own_value_is_no_name);
   g_test_add_func ("/task-csv/overwritten-line", test_overwritten_line);
   g_test_add_func ("/task-csv/words", test_words);
   g_test_add_func ("/task-csv/no-formulas", test_no_formulas);

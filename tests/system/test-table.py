@@ -1,0 +1,103 @@
+#!/usr/bin/python3
+"""Compares the jobs of a project with `infinity table`."""
+
+import csv
+import io
+import re
+
+from array_grid import expect, run_cases
+
+SIM = """import sys
+gamma, omega = map(float, sys.argv[1:3])
+print(f"amplitude = {round(omega / gamma, 2)} mean power = 2.5 W")
+"""
+GIT = "git -c user.name=Ada -c user.email=ada@example.org -c init.defaultBranch=main"
+
+
+def read_csv(grid, arguments):
+    return list(csv.DictReader(io.StringIO(grid.type(f"infinity {arguments} --csv"))))
+
+
+def list_cells(grid, arguments, *keys):
+    return [tuple(row[key] for key in keys) for row in read_csv(grid, arguments)]
+
+
+def week_of_jobs(grid):
+    grid.write("sim.py", SIM)
+    grid.type(f"{GIT} init -q; {GIT} add sim.py; {GIT} commit -qm first; {GIT} gc -q")
+    commit = grid.type("git rev-parse HEAD")
+    grid.type("infinity run --sweep gamma=0.05,0.1 --sweep omega=1.0,2.0 python3 sim.py {gamma} {omega}")
+    grid.write("sim.py", SIM + "# tuned\n")
+    grid.type("infinity run --name night python3 sim.py 0.11 0.95")
+    grid.write("sim.py", SIM + "# tuned again\n")
+    grid.type("infinity run --name night python3 sim.py 0.01 0.95")
+
+    lines = [line.split() for line in grid.type("infinity table --sort -amplitude").splitlines()]
+    expect(lines[0], ["NAME", "WHEN", "GAMMA", "OMEGA", "CODE", "AMPLITUDE", "MEAN_POWER"])
+    code = lines[2][4]
+    assert len(code) >= 7 and commit.startswith(code), code
+    expect([[line[0], *line[2:]] for line in (lines[1], lines[2], lines[-1])],
+           [["night-2", "0.01", "0.95", f"{code}+edits2", "95.0", "2.5", "W"],
+            ["sim.py-1_2", "0.05", "2.0", code, "40.0", "2.5", "W"],
+            ["night-1", "0.11", "0.95", f"{code}+edits", "8.64", "2.5", "W"]])
+    expect(list_cells(grid, "job tasks sim.py-1", "task", "gamma", "omega", "amplitude")[1], ("2", "0.05", "2.0", "40.0"))
+
+    # Without the sweep, nothing names the arguments.
+    rows = grid.query("table 'night-*'")
+    expect([(row["name"], row["task"], row["parameters"]) for row in rows],
+           [("night-1", None, {"arg_1": 0.11}), ("night-2", None, {"arg_1": 0.01})])
+    expect((rows[0]["answers"], rows[0]["units"]), ({"amplitude": 8.64, "mean_power": 2.5}, {"mean_power": "W"}))
+    expect(grid.type("mkdir sub; cd sub; infinity table --csv").count("\n"), 7)
+
+
+def variables_and_secrets(grid):
+    grid.script("fit", 'echo "took = $TOOK"; echo "a warning = 5" >&2')
+    grid.type("TOOK='900 ms' infinity run --env API_TOKEN=first-secret ./fit --password=second-secret")
+    grid.type("infinity run --env TOOK='1.2 s' --env API_TOKEN=third-secret ./fit --password fourth-secret")
+    expect(list_cells(grid, "table", "TOOK", "API_TOKEN", "password", "code", "took", "took_unit"),
+           [("900 ms", "(hidden)", "(hidden)", "v1", "900", "ms"), ("1.2 s", "(hidden)", "(hidden)", "v1", "1200", "ms")])
+    assert "secret" not in grid.type("infinity table; infinity table --json").replace("variables_and_secrets", "")
+    expect(grid.tasks("fit-1", "answer"), ["took = 900 ms"])
+
+
+def text_stays_text(grid):
+    grid.script("say", 'echo "$1"; exit "${2:-0}"')
+    grid.type("""infinity run ./say 'x=-A1' ; infinity run ./say '=HYPERLINK("a", 1)'; infinity run ./say '[1] 0.53'""")
+    grid.type("infinity run ./say 7 3", status=3)
+    expect(list_cells(grid, "table", "state", "answer", "output"),
+           [("done", "", "x=-A1"), ("done", "", """'=HYPERLINK("a", 1)"""), ("done", "0.53", "[1] 0.53"), ("failed", "", "")])
+    assert re.search(r"^say-4 .* failed ", grid.type("infinity table"), re.MULTILINE)
+
+
+def arrays_and_lines(grid):
+    grid.script("echo", 'echo "$@"')
+    grid.write("lines", "mass=3 steps=10\n")
+    grid.type("infinity run --name a --array 1-2 ./echo --mass {}; infinity run --name b --each-line lines ./echo")
+    grid.type("infinity run --name c ./echo --mass 4")
+    expect(list_cells(grid, "table", "name", "mass", "steps"),
+           [("a-1_1", "1", ""), ("a-1_2", "2", ""), ("b-1_1", "3", "10"), ("c-1", "4", "")])
+
+
+def scripts_and_steps(grid):
+    grid.script("job.sh", "#SBATCH --time=1\necho 'energy = 4.2 eV'")
+    grid.type("infinity submit --name script job.sh; infinity job wait script-1")
+    grid.script("flow.sh", "sbatch --wait -J fit --wrap 'seq 1000; echo energy = 5 keV'\necho energy = 6 eV")
+    grid.type("infinity run --workflow --name flow ./flow.sh")
+    expect(list_cells(grid, "table", "job", "step", "energy"),
+           [("script-1", "", "4.2"), ("flow-1", "", "6"), ("flow-1", "fit", "5000")])
+    expect(grid.tasks("flow-1", "answer"), ["energy = 5 keV"])
+
+
+def bad_requests(grid):
+    assert "This project has no jobs" in grid.type("infinity table 2>&1")
+    expect(grid.query("table"), [])
+    grid.type("infinity run --name once true")
+    for arguments, message in (("once-1 --sort speed", "cannot sort by 'speed': the columns are name, when,"),
+                               ("nothing-1", "no such job 'nothing-1'"), ("'no*'", "no job matches 'no*'"),
+                               ("--csv --json", "use either --csv or --json")):
+        printed = grid.type(f"! infinity table {arguments} 2>&1")
+        assert message in printed, printed
+
+
+run_cases({"table": [week_of_jobs, variables_and_secrets, text_stays_text, arrays_and_lines, scripts_and_steps,
+                     bad_requests]}, n_hosts=2)
