@@ -647,6 +647,12 @@
       <arg name="format" type="s" direction="in"/>
       <arg name="table" type="h" direction="out"/>
     </method>
+    <!-- Returns how the job SECOND differs from FIRST: views "difference". -->
+    <method name="Diff">
+      <arg name="first" type="s" direction="in"/>
+      <arg name="second" type="s" direction="in"/>
+      <arg name="differences" type="aa{sv}" direction="out"/>
+    </method>
     <!-- Returns up to 1 MiB of an array task's standard output and error, starting at OFFSET.
          Empty DATA means the end. -->
     <method name="ReadTaskLog">

@@ -25,12 +25,12 @@
 
 /* Subcommands and suggestions are listed in this order. */
 static const InfCommand *const groups[] = {
-  inf_commands_status, inf_commands_identity,  inf_commands_grid,    inf_commands_peers,
-  inf_commands_host,   inf_commands_sharing,   inf_commands_run,     inf_commands_slurm,
-  inf_commands_jobs,   inf_commands_job_files, inf_commands_table, inf_commands_results, inf_commands_places,
-  inf_commands_files,  inf_commands_dht,       inf_commands_credits, inf_commands_members,
-  inf_commands_chat,   inf_commands_web,       inf_commands_cache,   inf_commands_daemon,
-  inf_commands_deploy, inf_commands_help,
+  inf_commands_status,  inf_commands_identity,  inf_commands_grid,   inf_commands_peers,
+  inf_commands_host,    inf_commands_sharing,   inf_commands_run,    inf_commands_slurm,
+  inf_commands_jobs,    inf_commands_job_files, inf_commands_table,  inf_commands_job_diff,
+  inf_commands_results, inf_commands_places,    inf_commands_files,  inf_commands_dht,
+  inf_commands_credits, inf_commands_members,   inf_commands_chat,   inf_commands_web,
+  inf_commands_cache,   inf_commands_daemon,    inf_commands_deploy, inf_commands_help,
 };
 
 void

@@ -98,6 +98,7 @@ extern const InfCommand inf_commands_slurm[];
 extern const InfCommand inf_commands_jobs[];
 extern const InfCommand inf_commands_job_files[];
 extern const InfCommand inf_commands_table[];
+extern const InfCommand inf_commands_job_diff[];
 extern const InfCommand inf_commands_results[];
 extern const InfCommand inf_commands_places[];
 extern const InfCommand inf_commands_files[];

@@ -16,6 +16,7 @@ cli_src = files(
   'commands/inf-cmd-job-files.c',
   'commands/inf-cmd-jobs.c',
   'commands/inf-cmd-table.c',
+  'commands/inf-cmd-job-diff.c',
   'job/inf-job-listing.c',
   'job/inf-sheet-text.c',
   'commands/inf-cmd-peers.c',

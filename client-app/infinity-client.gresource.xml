@@ -7,6 +7,7 @@
     <file preprocess="xml-stripblanks" alias="inf-array-panel.ui">jobs/inf-array-panel.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-job-page.ui">jobs/inf-job-page.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-job-row.ui">jobs/inf-job-row.ui</file>
+    <file preprocess="xml-stripblanks" alias="inf-diff-window.ui">jobs/inf-diff-window.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-project-page.ui">jobs/inf-project-page.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-node-card.ui">jobs/inf-node-card.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-gallery.ui">jobs/inf-gallery.ui</file>

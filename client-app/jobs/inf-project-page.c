@@ -1,5 +1,6 @@
 #include "client-app/jobs/inf-project-page.h"
 
+#include "client-app/jobs/inf-diff-window.h"
 #include "client-app/jobs/inf-task-sheet.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-ui-format.h"
@@ -9,6 +10,7 @@
 
 #define AXES_KEY "plot-axes"
 #define MAX_REMEMBERED_PROJECTS 100
+#define MAX_COMPARED_JOBS 30
 
 /**
  * InfProjectPage:
@@ -36,6 +38,7 @@ struct _InfProjectPage
   GtkWidget *advice;
   GtkLabel *status;
   GtkWidget *open;
+  GtkMenuButton *compare;
 };
 
 G_DEFINE_FINAL_TYPE (InfProjectPage, inf_project_page, ADW_TYPE_BIN)
@@ -67,6 +70,7 @@ update_status (InfProjectPage *self)
 
   gtk_label_set_text (self->status, name ? name : count);
   gtk_widget_set_sensitive (self->open, name != NULL);
+  gtk_widget_set_sensitive (GTK_WIDGET (self->compare), name != NULL);
 }
 
 static void
@@ -129,6 +133,42 @@ static void
 activate_sort (GtkWidget *widget, const char *action, GVariant *parameter)
 {
   inf_csv_view_sort (INF_PROJECT_PAGE (widget)->table, g_variant_get_string (parameter, NULL));
+}
+
+/* Offers the other jobs of the table in its present order, so a search narrows the choice. */
+static void
+fill_compare_menu (GtkMenuButton *button, gpointer user_data)
+{
+  InfProjectPage *self = user_data;
+  g_autoptr (GMenu) menu = g_menu_new ();
+  g_auto (GStrv) names = inf_csv_view_list_values (self->table, "job", MAX_COMPARED_JOBS + 1);
+  const char *selected = inf_csv_view_get_selected_cell (self->table, "job");
+
+  for (char **name = names; *name; name++)
+    {
+      g_autoptr (GString) label = g_string_new (*name);
+
+      if (g_strcmp0 (*name, selected) == 0)
+        continue;
+      g_string_replace (label, "_", "__", 0);
+      g_autoptr (GMenuItem) item = g_menu_item_new (label->str, NULL);
+      g_menu_item_set_action_and_target (item, "project.compare", "s", *name);
+      g_menu_append_item (menu, item);
+    }
+  if (g_menu_model_get_n_items (G_MENU_MODEL (menu)) == 0)
+    g_menu_append (menu, _ ("No Other Jobs"), "project.none");
+  gtk_menu_button_set_menu_model (button, G_MENU_MODEL (menu));
+}
+
+static void
+activate_compare (GtkWidget *widget, const char *action, GVariant *parameter)
+{
+  InfProjectPage *self = INF_PROJECT_PAGE (widget);
+  InfDBusJobs1 *jobs = inf_service_get_jobs (inf_client_model_get_service (self->model));
+  const char *selected = inf_csv_view_get_selected_cell (self->table, "job");
+
+  if (jobs && selected)
+    inf_diff_window_show (widget, jobs, g_variant_get_string (parameter, NULL), selected);
 }
 
 /* The most recent project comes first. */
@@ -217,6 +257,7 @@ inf_project_page_class_init (InfProjectPageClass *klass)
                 G_TYPE_NONE, 0);
   g_type_ensure (INF_TYPE_CSV_VIEW);
   gtk_widget_class_install_action (widget_class, "project.sort", "s", activate_sort);
+  gtk_widget_class_install_action (widget_class, "project.compare", "s", activate_compare);
   gtk_widget_class_set_template_from_resource (widget_class,
                                                "/org/infinitygrid/Client/inf-project-page.ui");
   gtk_widget_class_bind_template_child (widget_class, InfProjectPage, name);
@@ -229,6 +270,7 @@ inf_project_page_class_init (InfProjectPageClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfProjectPage, advice);
   gtk_widget_class_bind_template_child (widget_class, InfProjectPage, status);
   gtk_widget_class_bind_template_child (widget_class, InfProjectPage, open);
+  gtk_widget_class_bind_template_child (widget_class, InfProjectPage, compare);
   gtk_widget_class_bind_template_callback (widget_class, on_selected);
   gtk_widget_class_bind_template_callback (widget_class, on_open);
   gtk_widget_class_bind_template_callback (widget_class, on_search_changed);
@@ -243,6 +285,7 @@ inf_project_page_init (InfProjectPage *self)
   gtk_widget_init_template (GTK_WIDGET (self));
   inf_accessible_follow_stack (GTK_WIDGET (self->stack));
   gtk_menu_button_set_create_popup_func (self->sort_button, fill_sort_menu, self, NULL);
+  gtk_menu_button_set_create_popup_func (self->compare, fill_compare_menu, self, NULL);
 }
 
 InfProjectPage *

@@ -7,12 +7,14 @@
 #include "grid/detect/inf-script-survey.h"
 #include "grid/software/inf-missing.h"
 #include "grid/submit/inf-job-dependencies.h"
+#include "grid/submit/inputs/inf-code-choice.h"
 #include "grid/submit/inputs/inf-file-choice.h"
 #include "grid/submit/inputs/inf-held-spec.h"
 #include "grid/submit/inputs/inf-look-ahead.h"
 #include "grid/submit/inputs/inf-project-changes.h"
 #include "grid/submit/inputs/inf-script-dir.h"
 #include "grid/submit/inputs/inf-script-logs.h"
+#include "grid/submit/job/inf-kept-code.h"
 #include "grid/submit/job/inf-script-changes.h"
 #include "grid/submit/job/inf-sent-files.h"
 #include "grid/submit/task/inf-task-table.h"
@@ -130,6 +132,7 @@ inf_job_reader_free (InfJobReader *self)
   inf_store_pins_free (self->pins);
   inf_job_context_unref (self->context);
   g_clear_pointer (&self->sample, g_bytes_unref);
+  g_clear_pointer (&self->code, g_ptr_array_unref);
   g_clear_pointer (&self->snapshot, g_bytes_unref);
   g_clear_pointer (&self->task_values, g_bytes_unref);
   g_clear_pointer (&self->job, inf_record_unref);
@@ -339,6 +342,8 @@ take_snapshot (InfJobReader *self, GError **error)
   /* A saved snapshot that is used again comes without its software. */
   inf_job_snapshot_load_software (snapshot, self->context->store, NULL);
   self->sample = sample_files (snapshot);
+  if (!self->is_check && !self->is_draft)
+    self->code = inf_code_choice_make (snapshot, self->context->store);
   return TRUE;
 }
 
@@ -377,5 +382,8 @@ inf_job_reader_save (const InfJobReader *self, InfJobStore *store, const InfJob 
                      GError **error)
 {
   inf_job_store_put_sample (store, job->id_text, self->sample);
+  if (self->code
+      && !inf_kept_code_put (inf_job_store_get_db (store), job->id_text, self->code, error))
+    return FALSE;
   return inf_job_store_put_inputs (store, job->id_text, self->snapshot, error);
 }

@@ -17,6 +17,7 @@ typedef struct
   InfJobFindings *findings;
   GBytes *snapshot;    /* starts as that of @job */
   GBytes *task_values; /* likewise, for a retry */
+  GPtrArray *code;     /* its InfKeptFile items; NULL if it has no inputs yet */
   GBytes *sample;      /* of the files in the new snapshot */
   InfStorePins *pins;  /* keeps those files in the store */
 

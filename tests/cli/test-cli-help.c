@@ -97,7 +97,7 @@ test_commands_are_few (void)
   for (const InfCommand *command = inf_command_next (NULL); command;
        command = inf_command_next (command))
     n_commands += !command->is_hidden;
-  g_assert_cmpuint (n_commands, <=, 87);
+  g_assert_cmpuint (n_commands, <=, 89);
 }
 
 static void

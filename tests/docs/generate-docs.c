@@ -12,6 +12,7 @@
 #include "libinfinity/views/inf-core-time-view.h"
 #include "libinfinity/views/inf-credits-view.h"
 #include "libinfinity/views/inf-dht-view.h"
+#include "libinfinity/views/inf-difference-view.h"
 #include "libinfinity/views/inf-file-view.h"
 #include "libinfinity/views/inf-identity-view.h"
 #include "libinfinity/views/inf-job-view.h"
@@ -74,6 +75,7 @@ static const InfRecordType *const records[] = {
   &inf_offer_view_type,
   &inf_preview_view_type,
   &inf_script_view_type,
+  &inf_difference_view_type,
   &inf_place_view_type,
   &inf_result_view_type,
   &inf_output_file_view_type,

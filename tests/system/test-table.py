@@ -50,6 +50,37 @@ def week_of_jobs(grid):
     expect(grid.type("mkdir sub; cd sub; infinity table --csv").count("\n"), 7)
 
 
+def diff_shows_what_ran(grid):
+    grid.write("sim.py", "import model\nsteps = 100\n")
+    grid.write("model.py", "")
+    grid.write("old.sh", "gone\n")
+    grid.write("large.py", "# a\n" * 100000)
+    grid.type("infinity run --name one -x SEED=1 -x API_TOKEN=first-secret --sweep a=1,2 python3 sim.py {a} --password second-secret")
+    grid.write("sim.py", "import model\nsteps = 400 # \x1b[31m\n")
+    grid.write("-new file.py", "added\n")
+    grid.write("large.py", "# b\n" * 100000)
+    grid.write("data.txt", "no code\n")
+    grid.type("rm old.sh; infinity run --name two -x API_TOKEN=third-secret --with bc python3 sim.py 3")
+    grid.type("infinity run --name same -x API_TOKEN=third-secret --with bc python3 sim.py 3; echo later >sim.py")
+
+    found = {(row["kind"], row["path"]): row["lines"] for row in grid.query("job diff one-1_2 two-1")}
+    expect(sorted(found), [("added", "-new file.py"), ("changed", "large.py"), ("changed", "sim.py"), ("command", ""),
+                           ("removed", "old.sh"), ("software", ""), ("variables", "")])
+    expect(found["variables", ""], "-API_TOKEN=(hidden)\n-SEED=1\n+API_TOKEN=(hidden)\n")
+    assert re.fullmatch(r"-\S+ sim.py {a} --password \(hidden\)\n---sweep a=1,2\n\+\S+ sim.py 3\n", found["command", ""]), found
+    assert re.match(r"\+bc \d", found["software", ""]), found
+    expect(found["changed", "large.py"], "")
+    printed = grid.type("infinity job diff one-1 two-1")
+    assert "\n import model\n-steps = 100\n+steps = 400 # " in printed, printed
+    assert "secret" not in printed and "\x1b" not in printed, printed
+    assert "have the same" in grid.type("infinity job diff two-1 same-1 2>&1")
+
+    # The jobs share their files, which stay until the last of them is removed.
+    grid.type("infinity job rm two-1")
+    expect(grid.query("job diff one-1 same-1"), [{"kind": kind, "path": path, "lines": lines} for (kind, path), lines in found.items()])
+    assert "two-1" in grid.type("infinity job diff one-1 two-1 2>&1", status=1)
+
+
 def variables_and_secrets(grid):
     grid.script("fit", 'echo "took = $TOOK"; echo "a warning = 5" >&2')
     grid.type("TOOK='900 ms' infinity run --env API_TOKEN=first-secret ./fit --password=second-secret")
@@ -99,5 +130,5 @@ def bad_requests(grid):
         assert message in printed, printed
 
 
-run_cases({"table": [week_of_jobs, variables_and_secrets, text_stays_text, arrays_and_lines, scripts_and_steps,
+run_cases({"table": [diff_shows_what_ran, week_of_jobs, variables_and_secrets, text_stays_text, arrays_and_lines, scripts_and_steps,
                      bad_requests]}, n_hosts=2)

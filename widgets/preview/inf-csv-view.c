@@ -574,6 +574,26 @@ inf_csv_view_get_selected_cell (InfCsvView *self, const char *title)
   return inf_csv_get_cell (self->csv, self->selected_row, inf_csv_find_column (self->csv, title));
 }
 
+/* Returns: (transfer full): the first distinct cells in the column with @title, as they are shown
+ */
+char **
+inf_csv_view_list_values (InfCsvView *self, const char *title, guint max_values)
+{
+  g_autoptr (GHashTable) seen = g_hash_table_new (g_str_hash, g_str_equal);
+  g_autoptr (GStrvBuilder) values = g_strv_builder_new ();
+  guint column = self->csv ? inf_csv_find_column (self->csv, title) : INF_CSV_NO_COLUMN;
+
+  for (guint i = 0; i < self->order->len && g_hash_table_size (seen) < max_values; i++)
+    {
+      const char *cell
+          = inf_csv_get_cell (self->csv, g_array_index (self->order, guint, i), column);
+
+      if (cell && g_hash_table_add (seen, (char *)cell))
+        g_strv_builder_add (values, cell);
+    }
+  return g_strv_builder_end (values);
+}
+
 /* Also scrolls to @row, which may be %GTK_INVALID_LIST_POSITION. A row that is not shown is
  * ignored. */
 void

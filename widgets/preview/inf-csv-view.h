@@ -18,4 +18,5 @@ guint inf_csv_view_count_rows (InfCsvView *self);
 
 guint inf_csv_view_get_selected (InfCsvView *self);
 const char *inf_csv_view_get_selected_cell (InfCsvView *self, const char *title);
+char **inf_csv_view_list_values (InfCsvView *self, const char *title, guint max_values);
 void inf_csv_view_select (InfCsvView *self, guint row);

@@ -195,6 +195,7 @@ handle_open_table (InfOp *op, GUnixFDList *received, const char *project, const 
 
 static const InfBusMethod methods[] = {
   { "Plan", G_CALLBACK (inf_ops_plan), INF_BUS_OP },
+  { "Diff", G_CALLBACK (inf_ops_diff), INF_BUS_OP },
   { "Inspect", G_CALLBACK (inf_ops_inspect), INF_BUS_OP },
   { "Preview", G_CALLBACK (inf_ops_preview), INF_BUS_OP },
   { "ListMissing", G_CALLBACK (inf_ops_list_missing), INF_BUS_OP },

@@ -69,6 +69,7 @@ GVariant *inf_ops_read_lease_log (InfNode *node, const char *prefix, guint64 off
 typedef GVariant *(*InfDescribeJobFunc) (InfNode *node, InfJob *job);
 
 InfJobSpec *inf_ops_read_spec (InfNode *node, GVariant *dictionary, GError **error);
+void inf_ops_diff (InfOp *op, const char *first, const char *second, GError **error);
 void inf_ops_inspect (InfOp *op, GVariant *dictionary, GError **error);
 void inf_ops_plan (InfOp *op, GVariant *dictionary, GError **error);
 void inf_ops_preview (InfOp *op, GVariant *dictionary, const char *copy_id, GError **error);

@@ -3,6 +3,7 @@
 #include "common/inf-db.h"
 #include "common/inf-error.h"
 #include "common/record/inf-message.h"
+#include "grid/submit/job/inf-kept-code.h"
 #include "grid/submit/job/inf-sent-files.h"
 #include "libinfinity/spec/inf-job-name.h"
 
@@ -57,7 +58,7 @@ static const char tables[]
       "CREATE TABLE parts ("
       "  job TEXT NOT NULL, host BLOB NOT NULL, round INTEGER NOT NULL, outputs BLOB NOT NULL,"
       "  statement BLOB NOT NULL, kind INTEGER NOT NULL, is_copy INTEGER NOT NULL,"
-      "  PRIMARY KEY (job, host, round, is_copy));" CHANGES_TABLE;
+      "  PRIMARY KEY (job, host, round, is_copy));" CHANGES_TABLE INF_KEPT_CODE_TABLES;
 
 static const InfDbMigration migrations[] = {
   { RUNS_TABLE
@@ -73,7 +74,7 @@ static const InfDbMigration migrations[] = {
     "UPDATE jobs SET findings"
     "  = CAST ('job findings' || substr (spec, length ('stored job spec') + 1) AS BLOB)" },
   { CHANGES_TABLE },
-  { "ALTER TABLE jobs DROP COLUMN reason" },
+  { "ALTER TABLE jobs DROP COLUMN reason;" INF_KEPT_CODE_TABLES },
   { NULL },
 };
 
@@ -623,6 +624,7 @@ inf_job_store_remove (InfJobStore *store, InfJob *job, GError **error)
   return inf_db_execute (store->db, error, "DELETE FROM jobs WHERE id = ?1",
                          INF_DB_TEXT (job->id_text))
          && delete_inputs (store, job->id_text, error)
+         && inf_kept_code_remove (store->db, job->id_text, error)
          && delete_outputs (store, job->id_text, error)
          && inf_job_store_remove_tasks (store, job, error);
 }
@@ -772,6 +774,13 @@ inf_job_store_get_sent_files (InfJobStore *store)
   if (!store->sent_files)
     store->sent_files = inf_sent_files_load (store->db);
   return store->sent_files;
+}
+
+/* Returns: (transfer none): for the functions of inf-kept-code.h */
+InfDb *
+inf_job_store_get_db (InfJobStore *store)
+{
+  return store->db;
 }
 
 static char **

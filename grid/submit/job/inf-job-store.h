@@ -1,5 +1,6 @@
 #pragma once
 
+#include "common/inf-db.h"
 #include "grid/submit/job/inf-retry-policy.h"
 #include "libinfinity/spec/inf-file-list.h"
 #include "results/inf-change.h"
@@ -111,6 +112,7 @@ gboolean inf_job_store_put_inputs (InfJobStore *store, const char *job_id, GByte
 GBytes *inf_job_store_get_inputs (InfJobStore *store, const char *job_id, GError **error);
 void inf_job_store_put_sample (InfJobStore *store, const char *job_id, GBytes *sample);
 GBytes *inf_job_store_get_sample (InfJobStore *store, const char *job_id);
+InfDb *inf_job_store_get_db (InfJobStore *store);
 InfSentFiles *inf_job_store_get_sent_files (InfJobStore *store);
 char **inf_job_store_list_unfinished (InfJobStore *store, GError **error);
 char **inf_job_store_list_undelivered (InfJobStore *store, GError **error);

@@ -1,0 +1,5 @@
+#pragma once
+
+#include "grid/submit/inputs/inf-job-snapshot.h"
+
+GPtrArray *inf_code_choice_make (const InfJobSnapshot *snapshot, InfStore *store);
