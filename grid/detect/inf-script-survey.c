@@ -221,11 +221,13 @@ check_sbatch (const InfScriptSurvey *self, const InfJobSpec *spec, InfScriptProb
 {
   const char *file = self->sbatch.file ?: basename (spec->program);
   g_autofree char *command = format_command (spec);
+  const char *script = g_str_has_prefix (command, "bash ") ? command + strlen ("bash ") : command;
 
   if (self->directive.name)
-    inf_script_problems_add (
-        problems, "'%s' calls sbatch, which works only in a workflow" INF_HINT "add --workflow",
-        file);
+    inf_script_problems_add (problems,
+                             "'%s' calls sbatch, which works only in a workflow" INF_HINT
+                             "add --workflow, as in: infinity submit --workflow %s",
+                             file, script);
   else
     inf_script_problems_add (
         problems,

@@ -212,7 +212,7 @@ apptainer exec $SIF python >out""", shell)
         assert "image python" in (case.folder / "out").read_text()
         assert (case.folder / image).read_bytes() == whole
         (case.folder / "out").unlink()
-    printed = run_script(case, "apptainer exec a.sif ls /opt/hard; P=ls; printf -v P python; $P")
+    printed = run_script(case, "apptainer exec a.sif ls /opt/hard; P=ls; declare -n R=P; R=python; $P")
     assert "python: command not found" in printed and "image python" not in printed, printed
 
 
@@ -251,6 +251,8 @@ def refusals(case):
         "apptainer exec -B $TMPDIR:/data a.sif ls": "cannot tell which folder the bind",
         f"export APPTAINER_BIND=/a,/b:/tmp; {call}": "the bind '/b:/tmp' would replace",
         f"apptainer exec -B $PWD:/opt/bin a.sif python; {call}": "only some calls bind '/opt/bin'",
+        "apptainer exec -B a.sif:$PWD/inner.sh a.sif ls": "would replace",
+        "apptainer exec -B $PWD:/data a.sif sh -c 'find /data -type f'": "write '/data/'",
         "apptainer exec -B /bin a.sif ls": "would replace programs of the image",
         "apptainer exec --overlay o.img a.sif ls": "option '--overlay'",
         f"{call} | cut -c 1": "which has no 'cut'",

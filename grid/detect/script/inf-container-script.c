@@ -103,9 +103,19 @@ inf_container_use_renames (const InfContainerUse *use, const char *path)
 }
 
 static bool
+has_content (const char *path)
+{
+  g_autoptr (GDir) dir = g_dir_open (path, 0, NULL);
+
+  return dir ? g_dir_read_name (dir) != NULL : g_file_test (path, G_FILE_TEST_EXISTS);
+}
+
+/* The link is there for the whole job, so no other command may mean something else by @path. */
+static bool
 may_be_link (const InfJobSpec *spec, const char *path, const char *source)
 {
   return !inf_pattern_matches (SANDBOX_FOLDER, path) && !inf_path_is_within (source, path)
+         && !inf_path_is_within (path, inf_job_spec_get_project_dir (spec)) && !has_content (path)
          && !inf_path_is_within (inf_job_spec_get_working_dir (spec), path)
          && !inf_path_is_within (spec->home_dir ?: g_get_home_dir (), path);
 }
@@ -130,7 +140,7 @@ add_bind (const Check *check, const char *text)
   InfContainerBind *bind = g_hash_table_lookup (use->binds, path);
   if (!g_str_equal (source, path) && !may_be_link (check->spec, path, source))
     refuse (check, "the bind ", text,
-            " would replace one of the job's own folders" INF_HINT
+            " would replace a path that this machine or the job has" INF_HINT
             "choose another path inside the image");
   else if (bind && !g_str_equal (bind->source, source))
     refuse (check, "the script binds several paths to ", path,
@@ -236,6 +246,28 @@ check_options (const Check *check, char **arg)
   return is_certain ? arg : NULL;
 }
 
+/* These commands treat a link differently from the folder that it leads to. */
+static void
+check_walks (const Check *check, char **command)
+{
+  g_autofree char *line = g_strjoinv (" ", command);
+  g_auto (GStrv) words = g_strsplit_set (line, " \t\n;|&'\"()", -1);
+  bool is_walked = false;
+
+  for (char **word = words; *word; word++)
+    {
+      const InfContainerBind *bind = g_hash_table_lookup (check->use->binds, *word);
+
+      is_walked |= inf_pattern_matches ("^(find|du|tar|rsync|cp)$", *word);
+      if (!is_walked || !bind || g_str_equal (bind->source, *word))
+        continue;
+      g_autofree char *folder = g_strconcat (*word, "/", NULL);
+      if (!g_file_test (bind->source, G_FILE_TEST_IS_REGULAR))
+        refuse (check, "a bind is a link in the job, which the command would not follow; write ",
+                folder, "");
+    }
+}
+
 static void
 check_container (const Check *check)
 {
@@ -258,7 +290,10 @@ check_container (const Check *check)
     }
   arg = check_options (check, arg + 1);
   if (arg && *arg)
-    use_image (check, *arg);
+    {
+      use_image (check, *arg);
+      check_walks (check, arg + 1);
+    }
   else if (arg)
     refuse (check, "", argv[0], " is given no image");
 }

@@ -188,7 +188,8 @@ visit (Walk *walk, const InfJobCall *outer, char **argv)
                       .argv = argv,
                       .assignments = outer->assignments };
   const char *name = inf_job_call_get_name (&call);
-  bool is_query = g_str_equal (name, "command") && argv[1] && g_ascii_tolower (argv[1][1]) == 'v';
+  bool is_query
+      = g_str_equal (name, "command") && argv[1] && inf_pattern_matches ("^-p?[vV]$", argv[1]);
   /* The `time` of a shell can call a function. */
   bool is_function = outer->argv && g_str_equal (*outer->argv, "time")
                      && inf_shell_has_function (call.shell, *argv);
@@ -205,6 +206,12 @@ visit (Walk *walk, const InfJobCall *outer, char **argv)
     {
       call.is_read_by_shell = true;
       follow (walk, &call, argv[1], argv + 2, true);
+    }
+  /* The lexer has taken the commands of "source <(…)". */
+  else if (g_str_equal (*argv, "source") || g_str_equal (*argv, "."))
+    {
+      inf_shell_skip_code (call.shell);
+      report (walk, &call, INF_CALL_OTHER);
     }
   else if (inf_wrapper_is_shell (name))
     visit_shell (walk, &call);
@@ -273,5 +280,5 @@ inf_job_calls_walk (const InfJobSpec *spec, const char *script, const InfJobCall
     run_program (shell, script, NULL);
   for (guint i = 0; !script && i <= spec->commands->len; i++)
     run_program (shell, inf_job_spec_get_program (spec, i), inf_job_spec_get_args (spec, i));
-  return !inf_shell_is_exhausted (shell) && walk.n_files <= MAX_READ_FILES;
+  return !inf_shell_is_incomplete (shell) && walk.n_files <= MAX_READ_FILES;
 }

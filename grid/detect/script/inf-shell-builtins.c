@@ -21,6 +21,8 @@
 bool
 inf_shell_builtin_is_known (char **argv)
 {
+  if (*argv && g_str_equal (*argv, "printf"))
+    return g_strcmp0 (argv[1], "-v") == 0 && argv[2];
   return !*argv || inf_pattern_matches ("^(" DECLARATIONS "|" READERS "|" OTHERS ")$", *argv);
 }
 
@@ -193,6 +195,8 @@ inf_shell_builtin_run (InfShellExpander *expander, const InfShellCommand *comman
     declare (variables, argv + 1, locals);
   else if (inf_pattern_matches ("^(unset|" READERS ")$", *argv))
     forget_names (variables, argv + 1, **argv == 'u');
+  else if (g_str_equal (*argv, "printf"))
+    forget_names (variables, (char *[]){ argv[2], NULL }, false);
   else if (g_str_equal (*argv, "let"))
     forget_changed_names (variables, argv + 1);
   else if (inf_pattern_matches ("^(cd|pushd|popd)$", *argv))

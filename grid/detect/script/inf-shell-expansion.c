@@ -10,7 +10,10 @@
 #include <fnmatch.h>
 #include <string.h>
 
-#define MAX_COMBINATIONS 256
+#define MAX_COMBINATIONS (INF_SHELL_MAX_VALUES + 2)
+#define MAX_FIELDS 4096
+/* The work that a field causes for the filters. */
+#define FIELD_BYTES 256
 #define MAX_DEPTH 16
 #define MAX_MATCHED_BYTES 512
 #define NAME_CHARACTERS G_CSET_a_2_z G_CSET_A_2_Z G_CSET_DIGITS "_"
@@ -18,7 +21,7 @@
 /* The groups are the name, the index, the operator and its word. */
 #define BRACED "(?s)^(\\w+|[@*])(?:\\[([^]]*)\\])?(:?[-=+?]|%%?|##?|$)(.*)"
 /* The job sets these, so their defaults don't apply. */
-#define JOB_VARIABLE "^(SLURM_(?!TMPDIR)|OMPI_COMM_|PMIX?_|INFINITY_|HOSTNAME$|RANDOM$)"
+#define JOB_VARIABLE "^(SLURM_(?!TMPDIR)|OMPI_COMM_|PMIX?_|INFINITY_VALUE$|HOSTNAME$|RANDOM$)"
 
 typedef enum
 {
@@ -44,13 +47,14 @@ inf_shell_expander_clear (InfShellExpander *self)
   g_clear_pointer (&self->chosen, g_hash_table_unref);
 }
 
+/* @has_combinations: without them, a variable with several values is unknown */
 void
-inf_shell_expander_begin (InfShellExpander *self)
+inf_shell_expander_begin (InfShellExpander *self, bool has_combinations)
 {
   inf_shell_expander_clear (self);
   self->choices = g_array_new (FALSE, FALSE, sizeof (Choice));
   self->chosen = g_hash_table_new_full (NULL, NULL, inf_shell_values_unref, NULL);
-  self->n_combinations = 1;
+  self->n_combinations = has_combinations ? 1 : MAX_COMBINATIONS;
   self->has_read_variable = false;
   self->has_choice = false;
   self->has_alternative = false;
@@ -118,9 +122,9 @@ inf_shell_expander_get (InfShellExpander *self, const char *name)
 static char *
 dup_element (const char *list, guint64 index)
 {
-  g_auto (GStrv) elements = g_strsplit (list, INF_SHELL_SEPARATOR, -1);
-
-  return index < g_strv_length (elements) ? g_strdup (elements[index]) : NULL;
+  for (; index > 0 && list; index--)
+    list = strchr (list, INF_SHELL_SEPARATOR[0]) ? strchr (list, INF_SHELL_SEPARATOR[0]) + 1 : NULL;
+  return list ? g_strndup (list, strcspn (list, INF_SHELL_SEPARATOR)) : NULL;
 }
 
 static char *
@@ -313,7 +317,7 @@ expand_text (InfShellExpander *self, const char *at, Quoting quoting, GString *r
 
   self->depth++;
   while (*at && !(quoting == QUOTING_DOUBLE && *at == '"'))
-    if (self->depth > MAX_DEPTH || self->n_bytes > INF_SHELL_MAX_WORK_BYTES)
+    if (self->depth > MAX_DEPTH || self->n_bytes > self->max_bytes)
       {
         g_string_append (result, INF_SHELL_UNKNOWN_OUTPUT);
         at += strlen (at);
@@ -407,10 +411,11 @@ inf_shell_expand_word (InfShellExpander *self, const char *source, GPtrArray *fi
     }
   expand_text (self, source, QUOTING_NONE, result);
   self->n_bytes += result->len;
-  g_auto (GStrv) parts = g_strsplit (result->str, INF_SHELL_SEPARATOR, -1);
-  for (char **part = parts; *part; part++)
+  g_auto (GStrv) parts = g_strsplit (result->str, INF_SHELL_SEPARATOR, MAX_FIELDS);
+  for (char **part = parts; *part && fields->len < MAX_FIELDS; part++)
     if (**part)
       g_ptr_array_add (fields, g_strdup (*part));
+  self->n_bytes += FIELD_BYTES * (fields->len - n_before);
   if (fields->len == n_before && strpbrk (source, "\"'") && !strchr (source, '@'))
     g_ptr_array_add (fields, g_strdup (""));
 }

@@ -10,7 +10,7 @@
  *
  * Expands the words of a statement, once for each combination of its variables' values:
  *
- *   inf_shell_expander_begin (expander);
+ *   inf_shell_expander_begin (expander, true);
  *   do
  *     inf_shell_expand_word (expander, …);
  *   while (inf_shell_expander_next (expander));
@@ -29,6 +29,7 @@ typedef struct
   bool has_choice;      /* there are others */
   bool has_alternative; /* it may not occur */
   gsize n_bytes;        /* the work so far */
+  gsize max_bytes;
 
   /*< private >*/
   GArray *choices;
@@ -37,11 +38,10 @@ typedef struct
   guint depth;
 } InfShellExpander;
 
-#define INF_SHELL_MAX_WORK_BYTES (64 << 20)
 /* What stands for the output of a command, or for the result of arithmetic. */
 #define INF_SHELL_UNKNOWN_OUTPUT "$(...)"
 
-void inf_shell_expander_begin (InfShellExpander *self);
+void inf_shell_expander_begin (InfShellExpander *self, bool has_combinations);
 bool inf_shell_expander_next (InfShellExpander *self);
 void inf_shell_expander_clear (InfShellExpander *self);
 

@@ -108,6 +108,17 @@ add_candidates (const Search *search, const char *word)
     }
 }
 
+/* Returns: whether @text exists, or starts with a folder that has a space in its name */
+static bool
+is_one_path (const Search *search, const char *text)
+{
+  g_autofree char *certain = g_strndup (text, strcspn (text, UNCERTAIN));
+  g_autofree char *folder = g_path_get_dirname (certain);
+
+  return has_kind (search, text, G_FILE_TEST_EXISTS)
+         || (strchr (folder, ' ') && has_kind (search, folder, G_FILE_TEST_IS_DIR));
+}
+
 static void
 add_word (Search *search, const char *word)
 {
@@ -116,7 +127,7 @@ add_word (Search *search, const char *word)
 
   search->is_computed = g_strv_contains ((const char *const *)search->command->computed, word);
   /* The words of a file's name are not further names. */
-  if (strlen (value) < PATH_MAX && has_kind (search, value, G_FILE_TEST_EXISTS))
+  if (strlen (value) < PATH_MAX && is_one_path (search, value))
     add_name (search, value);
   else
     add_candidates (search, word);

@@ -22,6 +22,7 @@ typedef enum
  *   ends with #INF_SHELL_SEPARATOR before each element
  * @children: (element-type InfShellNode)
  * @number: distinguishes the nodes of one script
+ * @n_forms: how often the evaluator has expanded it
  * @is_optional: whether it runs only under a condition
  */
 typedef struct
@@ -31,6 +32,7 @@ typedef struct
   GPtrArray *words;
   GPtrArray *children;
   guint number;
+  guint n_forms;
   bool is_optional;
 } InfShellNode;
 

@@ -18,7 +18,7 @@ typedef GHashTable InfShellVariables;
 
 /* Stands between the elements of a list that is kept in one string. */
 #define INF_SHELL_SEPARATOR "\x1f"
-#define INF_SHELL_MAX_VALUES 64
+#define INF_SHELL_MAX_VALUES 16
 
 /* @texts: (element-type filename): never empty
  * @are_all_used: whether each value will occur, as those of a `for` do */

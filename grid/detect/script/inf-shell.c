@@ -17,9 +17,14 @@
 #include <string.h>
 
 #define MAX_DEPTH 128
-/* The work of one statement, and of copying one variable, in the expander's unit. */
-#define STATEMENT_BYTES 256
-#define VARIABLE_BYTES 2
+/* Beyond this many forms of one statement, its variables with several values are unknown. */
+#define MAX_FORMS 64
+/* The work in the expander's unit: all that is allowed, with more for each byte of the first
+ * script; that of one statement; and that of copying one variable. */
+#define MAX_WORK_BYTES (24 << 20)
+#define WORK_FACTOR 256
+#define STATEMENT_BYTES 512
+#define VARIABLE_BYTES 6
 /* Parsing is slower than expanding. */
 #define PARSING_FACTOR 8
 #define POSITION_FACTOR G_GUINT64_CONSTANT (1099511628211)
@@ -61,9 +66,10 @@ struct _InfShell
   gpointer user_data;
   InfShellExpander expander;
   Process *process;
-  Output *output;    /* NULL outside of substitutions */
-  GPtrArray *locals; /* the names that the running function has made local, or NULL */
-  GHashTable *seen;  /* the commands that the outermost loop or statement has reported */
+  Output *output;         /* NULL outside of substitutions */
+  GPtrArray *locals;      /* the names that the running function has made local, or NULL */
+  GHashTable *seen;       /* the commands that the outermost loop or statement has reported */
+  GHashTable *seen_often; /* those of the statements with too many forms */
   const char *file;
   guint64 position; /* a hash of the way to the current statement */
   guint depth;
@@ -71,7 +77,8 @@ struct _InfShell
   guint n_loops;
   bool may_have_left; /* the current function or script, with `return` or `exit` */
   bool has_skipped_code;
-  bool is_too_deep;
+  bool has_first_script;
+  bool is_incomplete;
 };
 
 static void run_node (InfShell *self, InfShellNode *node);
@@ -110,11 +117,38 @@ command_free (gpointer data)
   g_free (command);
 }
 
-/* Returns: whether the evaluation has stopped at its limits, so that commands are missing */
-bool
-inf_shell_is_exhausted (const InfShell *self)
+static bool
+is_exhausted (const InfShell *self)
 {
-  return self->is_too_deep || self->expander.n_bytes > INF_SHELL_MAX_WORK_BYTES;
+  return self->expander.n_bytes > self->expander.max_bytes;
+}
+
+/* Returns: whether the evaluation has left out commands at its limits */
+bool
+inf_shell_is_incomplete (const InfShell *self)
+{
+  return self->is_incomplete || is_exhausted (self);
+}
+
+/* A loop or another script gets only half of the remaining work, so that the commands after it are
+ * still read. Returns: the value for end_part() */
+static gsize
+begin_part (InfShell *self)
+{
+  InfShellExpander *expander = &self->expander;
+  gsize max_bytes = expander->max_bytes;
+
+  if (!is_exhausted (self))
+    expander->max_bytes -= (max_bytes - expander->n_bytes) / 2;
+  return max_bytes;
+}
+
+static void
+end_part (InfShell *self, gsize max_bytes)
+{
+  self->is_incomplete |= is_exhausted (self);
+  self->has_skipped_code |= is_exhausted (self);
+  self->expander.max_bytes = max_bytes;
 }
 
 /* Returns: (transfer none): the variables, which a filter may change */
@@ -167,7 +201,7 @@ static void
 run_code (InfShell *self, const char *code)
 {
   self->expander.n_bytes += PARSING_FACTOR * strlen (code);
-  if (inf_shell_is_exhausted (self))
+  if (is_exhausted (self))
     return;
   g_autoptr (InfShellNode) tree = inf_shell_tree_parse (code);
   run_node (self, tree);
@@ -300,8 +334,8 @@ expand_command (InfShell *self, const InfShellNode *node)
 
   expander->n_bytes += STATEMENT_BYTES;
   expand_words (self, node, command);
-  command->is_exact
-      = !expander->has_choice && !(expander->has_read_variable && self->has_skipped_code);
+  bool is_in_doubt = self->has_skipped_code || self->n_branches > 0;
+  command->is_exact = !expander->has_choice && !(expander->has_read_variable && is_in_doubt);
   command->dir = g_strdup (inf_shell_expander_get (expander, INF_SHELL_DIR));
   command->is_alternative = expander->has_alternative;
   command->is_conditional = self->n_branches > 0 || self->may_have_left || command->is_alternative;
@@ -343,7 +377,10 @@ report (InfShell *self, InfShellCommand *command)
   /* The filter may know the output, or source a script that changes variables. */
   bool has_effect = output || inf_pattern_matches ("^(source|\\.)$", command->argv[0] ?: "");
   if (add_seen (self, command, command->dir) || has_effect)
-    self->filter->command (self, command, self->user_data);
+    {
+      self->expander.n_bytes += VARIABLE_BYTES * g_hash_table_size (self->expander.variables);
+      self->filter->command (self, command, self->user_data);
+    }
   if (!output || output->was_printed || command->kind != INF_SHELL_PROGRAM)
     return;
 
@@ -406,6 +443,7 @@ run_builtin (InfShell *self, const InfShellCommand *command)
     {
       g_autofree char *code = g_strjoinv (" ", argv + 1);
 
+      self->has_skipped_code |= *code == '$';
       run_code (self, code);
     }
   else if (g_str_equal (name, "trap") && argv[1] && *argv[1] != '-')
@@ -435,7 +473,7 @@ run_command (InfShell *self, InfShellCommand *command)
 
 /* Returns: (transfer full) (element-type InfShellCommand): each form of the statement @node */
 static GPtrArray *
-expand_statement (InfShell *self, const InfShellNode *node)
+expand_statement (InfShell *self, InfShellNode *node)
 {
   GPtrArray *commands = g_ptr_array_new_with_free_func (command_free);
 
@@ -446,15 +484,30 @@ expand_statement (InfShell *self, const InfShellNode *node)
     }
   if (self->n_loops == 0)
     g_hash_table_remove_all (self->seen);
-  inf_shell_expander_begin (&self->expander);
+  inf_shell_expander_begin (&self->expander, node->n_forms < MAX_FORMS);
   do
     g_ptr_array_add (commands, expand_command (self, node));
-  while (!inf_shell_is_exhausted (self) && inf_shell_expander_next (&self->expander));
+  while (!is_exhausted (self) && inf_shell_expander_next (&self->expander));
+  node->n_forms += commands->len;
   return commands;
 }
 
+/* A statement in a function that is called often would be reported again and again. Assignments and
+ * substitutions must still have their effect. */
+static bool
+is_known_form (InfShell *self, const InfShellNode *node, const InfShellCommand *command)
+{
+  if (self->output || command->kind == INF_SHELL_BUILTIN)
+    return false;
+  g_autofree char *words = g_strjoinv (INF_SHELL_SEPARATOR, command->words);
+  g_autofree char *files = g_strjoinv (INF_SHELL_SEPARATOR, command->files);
+  return !g_hash_table_add (self->seen_often,
+                            g_strdup_printf ("%s\n%u\n%s\n%s\n%s", self->file ?: "", node->number,
+                                             command->dir, words, files));
+}
+
 static void
-run_statement (InfShell *self, const InfShellNode *node)
+run_statement (InfShell *self, InfShellNode *node)
 {
   g_autoptr (GPtrArray) commands = expand_statement (self, node);
   const InfShellCommand *first = commands->pdata[0];
@@ -463,10 +516,11 @@ run_statement (InfShell *self, const InfShellNode *node)
       = commands->len > 1 && first->kind == INF_SHELL_BUILTIN ? save_variables (self) : NULL;
 
   self->n_loops++;
-  for (guint i = 0; i < commands->len && !inf_shell_is_exhausted (self); i++)
+  for (guint i = 0; i < commands->len && !is_exhausted (self); i++)
     {
+      if (node->n_forms > MAX_FORMS && is_known_form (self, node, commands->pdata[i]))
+        continue;
       InfShellVariables *earlier = before && i > 0 ? save_variables (self) : NULL;
-
       if (earlier)
         replace_variables (self, inf_shell_variables_copy (before));
       run_command (self, commands->pdata[i]);
@@ -482,7 +536,7 @@ run_statement (InfShell *self, const InfShellNode *node)
 
 /* Returns: (transfer full): the values of the variable of a `for` */
 static GPtrArray *
-list_loop_values (InfShell *self, const InfShellNode *node)
+list_loop_values (InfShell *self, InfShellNode *node)
 {
   g_autoptr (GPtrArray) lists = expand_statement (self, node);
   GPtrArray *values = g_ptr_array_new_with_free_func (g_free);
@@ -499,7 +553,7 @@ list_loop_values (InfShell *self, const InfShellNode *node)
 }
 
 static void
-run_loop (InfShell *self, const InfShellNode *node)
+run_loop (InfShell *self, InfShellNode *node)
 {
   g_autoptr (GPtrArray) values = node->name ? list_loop_values (self, node) : NULL;
 
@@ -507,6 +561,7 @@ run_loop (InfShell *self, const InfShellNode *node)
     self->output->is_known = false;
   else if (self->n_loops == 0)
     g_hash_table_remove_all (self->seen);
+  gsize max_bytes = self->n_loops == 0 ? begin_part (self) : self->expander.max_bytes;
   self->n_loops++;
   for (guint round = 0; round < 2; round++)
     {
@@ -519,6 +574,7 @@ run_loop (InfShell *self, const InfShellNode *node)
         inf_shell_variables_widen (self->expander.variables, before);
     }
   self->n_loops--;
+  end_part (self, max_bytes);
 }
 
 static void
@@ -541,8 +597,8 @@ run_node (InfShell *self, InfShellNode *node)
 {
   guint64 outer_position = self->position;
 
-  self->is_too_deep |= self->depth >= MAX_DEPTH;
-  if (inf_shell_is_exhausted (self))
+  self->is_incomplete |= self->depth >= MAX_DEPTH;
+  if (is_exhausted (self) || self->depth >= MAX_DEPTH)
     return;
   g_autoptr (InfShellVariables) before = node->is_optional ? save_variables (self) : NULL;
   self->depth++;
@@ -565,7 +621,7 @@ run_traps_and_other_functions (InfShell *self)
   self->n_branches++;
   for (guint i = 0; i < process->traps->len; i++)
     run_subshell (self, NULL, process->traps->pdata[i]);
-  for (guint i = 0; i < process->definitions->len && !inf_shell_is_exhausted (self); i++)
+  for (guint i = 0; i < process->definitions->len && !is_exhausted (self); i++)
     {
       Function *function = process->definitions->pdata[i];
 
@@ -648,7 +704,14 @@ inf_shell_source (InfShell *self, const char *path, const char *code, char **arg
   inf_shell_variables_set (self->expander.variables, "BASH_SOURCE", path);
   if (args && *args)
     set_args (self, args);
+  if (path && !self->has_first_script)
+    {
+      self->has_first_script = true;
+      self->expander.max_bytes += WORK_FACTOR * strlen (code);
+    }
+  gsize max_bytes = caller.has_first_script ? begin_part (self) : self->expander.max_bytes;
   run_code (self, code);
+  end_part (self, max_bytes);
   if (args && *args)
     inf_shell_variables_restore (self->expander.variables, saved, INF_SHELL_ARGS);
   inf_shell_variables_restore (self->expander.variables, saved, "BASH_SOURCE");
@@ -707,6 +770,8 @@ inf_shell_new (const InfJobSpec *spec, char **env, const char *dir, const InfShe
   self->user_data = user_data;
   self->seen = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   self->expander = (InfShellExpander){ inf_shell_variables_new (), fallbacks, substitute, self };
+  self->expander.max_bytes = MAX_WORK_BYTES;
+  self->seen_often = g_hash_table_new_similar (self->seen);
   inf_shell_variables_set_env (self->expander.variables, env);
   inf_shell_variables_set (self->expander.variables, INF_SHELL_DIR, dir);
   inf_shell_variables_set (fallbacks, "HOME", spec->home_dir ?: g_get_home_dir ());
@@ -724,5 +789,6 @@ inf_shell_free (InfShell *self)
   g_hash_table_unref (self->expander.variables);
   g_hash_table_unref (self->expander.fallbacks);
   g_hash_table_unref (self->seen);
+  g_hash_table_unref (self->seen_often);
   g_free (self);
 }

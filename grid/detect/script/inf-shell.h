@@ -30,7 +30,7 @@ typedef enum
  * @file: (nullable): the script that contains it; %NULL for the job's command line
  * @is_conditional: whether the job may never run it
  * @is_alternative: whether the job may run it with other values instead
- * @is_exact: whether it has no other form, and no code that was not read can have changed it
+ * @is_exact: whether it has no other form, and no condition or unread code can affect its variables
  * @has_literal_name: whether the script spells out the first word of @argv
  * @is_repeated: whether it was reported with the same words already, in a loop or another folder
  *
@@ -80,7 +80,7 @@ InfShellVariables *inf_shell_get_variables (InfShell *self);
 char **inf_shell_dup_args (InfShell *self);
 bool inf_shell_has_function (const InfShell *self, const char *name);
 bool inf_shell_has_skipped_code (const InfShell *self);
-bool inf_shell_is_exhausted (const InfShell *self);
+bool inf_shell_is_incomplete (const InfShell *self);
 
 bool inf_shell_word_is_known (const char *word);
 

@@ -48,5 +48,5 @@ inf_script_dir_check (const InfJobSpec *spec, const InfFileList *inputs, GError 
                         "--chdir: the job does not get the folder '%s', because it is missing, "
                         "hidden or ignored; create it, or send it as an input" INF_HINT
                         "send it with --input",
-                        spec->script_dir);
+                        g_str_has_prefix (spec->script_dir, "..") ? dir : spec->script_dir);
 }

@@ -128,6 +128,8 @@ test_step_slots (void)
     { "export OMPI_MCA_rmaps_base_oversubscribe=1; mpirun -n 9 a", "0||" },
     { "N=6; mpirun -n $N a", "6||" },
     { "N=6; [ $A ] && N=1; mpirun -n $N a; mpirun -n ${SLURM_NTASKS:-8} a", "0||" },
+    { "N=6; if [ $A ]; then mpirun -n $N a; fi; eval $(cat b); mpirun -n $N a", "0||" },
+    { "N=6; printf -v N 1; mpirun -n $N a; command '' -v", "0||" },
     { "N=6; . ./.hidden.sh; mpirun -n $N a; mpirun -n 2 a", "2||" },
   };
 
@@ -144,7 +146,7 @@ test_container_problems (void)
     { "find . -name a | diff - b; nvidia-smi; apptainer exec -B data:/data,/tmp a.sif ls", "0||" },
     { "find . -exec python {} +; apptainer exec a.sif ls", "0|*runs 'python' outside*" },
     { "PATH=.:$PATH; sort a; apptainer exec a.sif ls", "0|*runs '*/sort' outside*" },
-    { "apptainer exec -B data:/tmp a.sif ls", "0|*one of the job's own folders*" },
+    { "apptainer exec -B data:/tmp a.sif ls", "0|*that this machine or the job has*" },
     { "for d in a b; do apptainer exec -B $d:/data a.sif ls; done",
       "0|*several paths to '/data'*" },
     { "if a; then I=a.sif; else I=b.sif; fi; apptainer exec $I ls", "*is a second image*" },
@@ -216,7 +218,8 @@ test_command_lines (void)
     { "bash -x batch.sh", "*'infinity submit batch.sh'" },
     { "./batch.py", "*'infinity submit batch.py'" },
     { "./chain.sh 'a b'", "'chain.sh' calls sbatch*: infinity slurm bash *chain.sh 'a b'" },
-    { "./again.sh", "'again.sh' calls sbatch*hint: add --workflow" },
+    { "./again.sh",
+      "'again.sh' calls sbatch*hint: add --workflow, as in: infinity submit --workflow *again.sh" },
     { "./pbs.sh", "'pbs.sh' has #PBS lines*" },
   };
 

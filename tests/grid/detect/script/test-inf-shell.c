@@ -37,7 +37,7 @@ evaluate (const char *script, bool *ret_is_exhausted)
       spec, (char **)(const char *[]){ "USER=ada", "SET=yes", NULL }, "/p", &filter, result);
   inf_shell_run (shell, spec->program, script,
                  (char **)(const char *[]){ "one", "two words", NULL }, NULL);
-  *ret_is_exhausted = inf_shell_is_exhausted (shell);
+  *ret_is_exhausted = inf_shell_is_incomplete (shell);
   return g_string_free (result, FALSE);
 }
 
@@ -168,6 +168,26 @@ test_limits (void)
     }
 }
 
+static void
+test_commands_after_a_large_loop (void)
+{
+  g_autoptr (GString) script
+      = g_string_new ("f() { for s in 1 2 3 4 5 6 7 8; do a $1$2$3$s; done; };");
+  bool is_exhausted;
+
+  for (guint i = 0; i < 3; i++)
+    g_string_append_printf (script, "for x%u in 1 2 3 4 5 6 7 8; do ", i);
+  g_string_append (script, "f $x0 $x1 $x2; done; done; done; run after;");
+  g_autofree char *sweep = evaluate (script->str, &is_exhausted);
+  g_assert_cmpstr (sweep, ==, "[after]");
+  g_assert_false (is_exhausted);
+
+  g_string_append (script, "A='eval $A; eval $A'; while a; do eval $A; done; run last");
+  g_autofree char *endless = evaluate (script->str, &is_exhausted);
+  g_assert_cmpstr (endless, ==, "[after] [last]");
+  g_assert_true (is_exhausted);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -178,5 +198,6 @@ main (int argc, char **argv)
   g_test_add_func ("/shell/loops", test_loops);
   g_test_add_func ("/shell/functions", test_functions);
   g_test_add_func ("/shell/limits", test_limits);
+  g_test_add_func ("/shell/commands-after-a-large-loop", test_commands_after_a_large_loop);
   return g_test_run ();
 }
