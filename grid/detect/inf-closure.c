@@ -431,6 +431,26 @@ keep_registered (InfClosure *self, const GPtrArray *files)
     }
 }
 
+/* @path: from the loader
+ * @use: that of the file that needs the library */
+static void
+add_library (InfClosure *self, const char *path, InfUse use)
+{
+  g_autoptr (GPtrArray) steps = g_ptr_array_new ();
+  InfFile *library = inf_file_tree_resolve (self->tree, self->places->working_dir, path, steps);
+
+  if (use == INF_USE_SUPPORT && is_gpu_toolkit (library))
+    return;
+  if (!admit_library (self, library))
+    return;
+  claim (self, library, INF_USE_SUPPORT);
+  claim_steps (self, steps, library, INF_USE_SUPPORT);
+  g_ptr_array_add (steps, library);
+  keep_registered (self, steps);
+  if (is_started (use) || use == INF_USE_COMMAND)
+    note_mpi_library (self, library, strrchr (path, '/') + 1);
+}
+
 static void
 add_libraries (InfClosure *self, InfFile *file, const char *path, InfUse use)
 {
@@ -445,23 +465,7 @@ add_libraries (InfClosure *self, InfFile *file, const char *path, InfUse use)
   g_autoptr (GPtrArray) paths
       = inf_loader_list_libraries (self->loader, file, path, is_used && elf->interpreter, missing);
   for (guint i = 0; i < paths->len; i++)
-    {
-      g_autoptr (GPtrArray) steps = g_ptr_array_new ();
-      const char *name = strrchr (paths->pdata[i], '/') + 1;
-      InfFile *library
-          = inf_file_tree_resolve (self->tree, self->places->working_dir, paths->pdata[i], steps);
-
-      if (use == INF_USE_SUPPORT && is_gpu_toolkit (library))
-        continue;
-      if (!admit_library (self, library))
-        continue;
-      claim (self, library, INF_USE_SUPPORT);
-      claim_steps (self, steps, library, INF_USE_SUPPORT);
-      g_ptr_array_add (steps, library);
-      keep_registered (self, steps);
-      if (is_used)
-        note_mpi_library (self, library, name);
-    }
+    add_library (self, paths->pdata[i], use);
   /* A module may rely on libraries that its interpreter has loaded. */
   if (missing->len > 0 && (is_started (use) || (is_used && elf->interpreter)))
     report_missing (self, path, missing, use);
@@ -852,6 +856,55 @@ inf_closure_finish (InfClosure *self, GError **error)
       }
   g_propagate_error (error, g_steal_pointer (&self->error));
   return FALSE;
+}
+
+static void
+add_registered_libraries_of (InfClosure *self, InfFile *file)
+{
+  const InfExecutable *elf = inf_loader_read (self->loader, file);
+
+  for (guint i = 0; elf && i < elf->needed->len; i++)
+    {
+      g_autofree char *path = inf_loader_find_library (self->loader, file, elf->needed->pdata[i]);
+      InfFile *library
+          = path ? inf_file_tree_resolve (self->tree, self->places->working_dir, path, NULL) : NULL;
+
+      if (!library || !inf_trust_is_registered (self->trust, library) || is_gpu_toolkit (library))
+        continue;
+      add_library (self, path, INF_USE_SUPPORT);
+      add_libraries (self, library, path, INF_USE_SUPPORT);
+    }
+}
+
+/**
+ * inf_closure_add_registered_libraries:
+ * @error: as for inf_closure_finish()
+ *
+ * Adds the registered libraries that the files of packages need. A package depends only on other
+ * packages, but the loader's cache, which the job gets, may lead elsewhere. Call this after
+ * inf_closure_finish().
+ */
+gboolean
+inf_closure_add_registered_libraries (InfClosure *self, GError **error)
+{
+  g_autoptr (GHashTable) registered = inf_loader_list_registered ();
+  GPtrArray *files = inf_file_tree_get_included (self->tree);
+
+  /* Most machines have none, and need not read the headers of every package's files. */
+  if (g_hash_table_size (registered) == 0)
+    return TRUE;
+
+  guint n_before = files->len;
+  for (guint i = 0; i < files->len && !should_stop (self); i++)
+    {
+      InfFile *file = files->pdata[i];
+
+      if (file->part->kind == INF_SOFTWARE_PART_PACKAGE && may_be_elf (file))
+        add_registered_libraries_of (self, file);
+    }
+  if (files->len == n_before && !self->error)
+    return TRUE;
+  return inf_closure_finish (self, error);
 }
 
 /* Call this after inf_closure_finish(). Adds a file that the C library reads, and the links to it,

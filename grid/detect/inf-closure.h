@@ -45,6 +45,7 @@ void inf_closure_add_generated_file (InfClosure *self, const char *path, const c
 void inf_closure_add_environment (InfClosure *self, const char *path);
 gboolean inf_closure_has_path (InfClosure *self, const char *path);
 gboolean inf_closure_finish (InfClosure *self, GError **error);
+gboolean inf_closure_add_registered_libraries (InfClosure *self, GError **error);
 void inf_closure_add_libc_data (InfClosure *self, const char *path);
 gboolean inf_closure_check (InfClosure *self, GError **error);
 void inf_closure_warn (InfClosure *self, const InfCause *notice);

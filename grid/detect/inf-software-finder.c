@@ -656,6 +656,9 @@ complete (Search *search, GError **error)
     add_library_overrides (search);
   if (!inf_closure_finish (search->closure, error))
     return FALSE;
+  /* A program that runs no other code loads only its own libraries. */
+  if (runs_other_code && !inf_closure_add_registered_libraries (search->closure, error))
+    return FALSE;
   if (spec->kind != INF_PROGRAM_BUILTIN)
     add_locale_files (search);
   return TRUE;

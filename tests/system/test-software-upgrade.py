@@ -159,6 +159,16 @@ def registered_library_is_sent_alone(lab):
     assert "places add" in type_on(lab, f"{run} || true")
 
 
+def package_gets_registered_library(lab):
+    """Only the package's own command needs the library, and detection does not see that it runs."""
+    type_on(lab, """mount -t tmpfs -o mode=755 tmpfs /opt; umask 022; mkdir -p /opt/new/lib; cd /opt/new/lib
+        echo 'int version (void) { return 77; }' | cc -xc - -shared -fPIC -Wl,-soname,liblabtool.so.1 -o liblabtool.so.1.77
+        echo 'int unused;' | cc -xc - -shared -fPIC -Wl,-soname,libunused.so.1 -o libunused.so.1
+        ln -s liblabtool.so.1.77 liblabtool.so.1; /usr/sbin/ldconfig -X /opt/new/lib""")
+    printed = type_on(lab, "cd work; infinity run -q -H ash --with labtool sh -c '$(echo lab)tool; ls /opt/new/lib' 2>&1 || true")
+    assert "library 77 " in printed and "libunused" not in printed, printed
+
+
 def registered_mpi_asks_for_its_plugins(lab):
     type_on(lab, """mount -t tmpfs -o mode=755 tmpfs /opt; umask 022; mkdir -p /opt/mpi/lib; cd /opt/mpi/lib
         mkdir openmpi; echo plugin >openmpi/mca_btl_self.so
@@ -174,7 +184,7 @@ def main():
     cases = [generated_and_own_files_are_saved, submission_waits_for_ldconfig, host_with_the_old_version_uses_it,
              queued_job_waits_for_the_whole_upgrade, missing_software_keeps_the_saved_files,
              last_retry_uses_the_new_version, only_a_changed_venv_fails, first_import_does_not_fail_a_job,
-             registered_library_is_sent_alone, registered_mpi_asks_for_its_plugins]
+             registered_library_is_sent_alone, package_gets_registered_library, registered_mpi_asks_for_its_plugins]
     print(f"1..{len(cases)}")
     with LabGrid(sys.argv[1], n_hosts=3, bare=True) as lab:
         lab_packages.make_private(lab, SUBMITTER)
