@@ -95,6 +95,22 @@ def repeated_rows_need_a_yes(case):
     assert case.type("sort t.csv") == "1\n2\n"
 
 
+def library_behind_a_link(case):
+    """The user approves the target, but the job loads the library by the name of the link."""
+    case.type("""mkdir ~/plugins; echo 'int one (void) { return 1; }' | cc -xc - -shared -fPIC -o ~/plugins/libone.so.1.0
+              ln -s libone.so.1.0 ~/plugins/libone.so.1""")
+    case.write("job", '#!/bin/sh\nname=$(echo eno | rev)\ncat "${LD_LIBRARY_PATH%%:*}/lib$name.so.1" >copy 2>/dev/null && exit\n'
+                      'echo "sim: error while loading shared libraries: lib$name.so.1: cannot open shared object file" >&2\n'
+                      'exit 127\n')
+    first = "export LD_LIBRARY_PATH=~/plugins"
+    assert "--send-missing" in run(case, "./job </dev/null", first)
+    assert "libone.so.1.0  software named by a host" in case.send_missing("y")
+    case.type("infinity job wait; cmp copy ~/plugins/libone.so.1.0")
+    # The answer does not cover another target.
+    case.type("echo other >~/plugins/other; ln -sf other ~/plugins/libone.so.1")
+    assert "status 127" in run(case, "./job", first)
+
+
 def own_files_are_not_named(case):
     case.write("input", "1\n")
     case.write(".hydra/config", "1\n")
@@ -351,6 +367,7 @@ NEEDS = {
     tasks_that_did_without: SHELL,
     only_failed_tasks_run_again: SHELL,
     repeated_rows_need_a_yes: SHELL,
+    library_behind_a_link: ("/usr/bin/gcc", "gcc"),
     own_files_are_not_named: SHELL,
     dishonest_list: SHELL,
     replaced_project: SHELL,

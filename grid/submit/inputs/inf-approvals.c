@@ -252,6 +252,8 @@ add_answer (GKeyFile *keys, const InfOfferView *offer)
     add_path (keys, "ReportedInputs", offer->source);
   if (offer->kind == INF_OFFER_REPORTED_SOFTWARE)
     add_path (keys, "ReportedSoftware", offer->path);
+  if (offer->kind == INF_OFFER_REPORTED_SOFTWARE && g_path_is_absolute (offer->source))
+    add_path (keys, "ReportedSoftware", offer->source);
 }
 
 /* Saves those of @offers that belong in the file of @project. */
@@ -379,23 +381,31 @@ has_answer (GKeyFile *keys, const char *path)
   return FALSE;
 }
 
+/* Removes the paths that lead to @path from the list @key. */
 static void
-remove_answer (GKeyFile *keys, const char *path)
+remove_aliases (GKeyFile *keys, const char *key, const char *path)
 {
-  g_auto (GStrv) reported = get_paths (keys, "ReportedInputs");
+  g_auto (GStrv) reported = get_paths (keys, key);
 
-  for (guint i = 0; i < G_N_ELEMENTS (answer_lists); i++)
-    remove_path (keys, answer_lists[i].key, path);
-  remove_path (keys, "Files", path);
-  remove_path (keys, "ReportedSoftware", path);
-  /* Every later job would otherwise ask about what a host once named. */
   for (char **named = reported; *named; named++)
     {
       g_autofree char *real = inf_path_resolve (*named);
 
       if (g_str_equal (real, path))
-        remove_path (keys, "ReportedInputs", *named);
+        remove_path (keys, key, *named);
     }
+}
+
+static void
+remove_answer (GKeyFile *keys, const char *path)
+{
+  for (guint i = 0; i < G_N_ELEMENTS (answer_lists); i++)
+    remove_path (keys, answer_lists[i].key, path);
+  remove_path (keys, "Files", path);
+  remove_path (keys, "ReportedSoftware", path);
+  /* Every later job would otherwise ask about what a host once named. */
+  remove_aliases (keys, "ReportedInputs", path);
+  remove_aliases (keys, "ReportedSoftware", path);
 }
 
 static gboolean

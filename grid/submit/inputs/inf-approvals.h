@@ -11,7 +11,7 @@
  * @software: (array zero-terminated=1): those that they may get software from
  * @reported_inputs: (array zero-terminated=1): the inputs that a host has named. Every job gets
  *   these, because nothing in the project names them. They may lead through links
- * @reported_software: (array zero-terminated=1): likewise, as real paths
+ * @reported_software: (array zero-terminated=1): likewise, each also by its real path
  * @installations: (array zero-terminated=1): the software that all of the user's jobs may get
  * @destinations: (array zero-terminated=1): the folders that a job file may start in or write to
  * @sent: (array zero-terminated=1): the private files, startup files and names of variables that

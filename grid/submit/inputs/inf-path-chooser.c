@@ -891,8 +891,8 @@ add_reported (Chooser *self)
     {
       g_autofree char *real = inf_path_resolve (*path);
 
-      /* The user has not approved the target of a link that has replaced it. */
-      if (g_str_equal (real, *path))
+      /* A link may have changed, or replaced a file, since the user approved the real path. */
+      if (g_strv_contains ((const char *const *)self->approvals->reported_software, real))
         g_strv_builder_add (software, *path);
     }
   inf_set_strv (&self->findings->reported_software, g_strv_builder_end (software));
