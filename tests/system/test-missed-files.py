@@ -203,6 +203,12 @@ def scratch_is_recorded(case):
     assert run(case, "-q ./job") == "/scratch/me/in.dat\n/tmp/me/in.dat\n"
 
 
+def scratch_of_a_tool_is_not_named(case):
+    case.type("mkdir -p /tmp/hsperfdata_ada /tmp/results_ada")
+    case.write("job", "#!/bin/sh\nfor name in hsperfdata results; do test -e /tmp/${name}_$(echo ada); done\ntrue\n")
+    expect_named(run(case, "-q ./job"), "/tmp/results_ada")
+
+
 def host_names(case):
     """The job hides its errors, and succeeds. It can name anything, as a host can."""
     ignored = ["localhost", "$(hostname)", "nodot", "192.0.2.1", "elm.local", "'a b.example.org'",
@@ -375,6 +381,7 @@ NEEDS = {
     flood: SHELL,
     system_calls: ("/usr/bin/gcc", "gcc"),
     scratch_is_recorded: SHELL,
+    scratch_of_a_tool_is_not_named: SHELL,
     host_names: SHELL,
     pip_without_internet: ("/usr/bin/pip", "python3-pip"),
     julia_checks_a_file: (MICROMAMBA, "micromamba"),
