@@ -26,6 +26,7 @@ typedef enum
  * @path: absolute and canonical. It exists, and may lead through symbolic links
  * @source: (nullable): the script, variable, list or link that names it
  * @is_guess: whether the job may need nothing there; see #InfShellPathFunc
+ * @is_index: whether only the file that it is an index of is named
  */
 typedef struct
 {
@@ -33,6 +34,7 @@ typedef struct
   InfNaming naming;
   char *source;
   gboolean is_guess;
+  gboolean is_index;
 } InfMention;
 
 typedef gboolean (*InfFileTest) (const char *real, gpointer user_data);

@@ -164,6 +164,22 @@ def job_file_gets_indexes_and_needs_no_project(grid):
     expect(grid.read("p/out"), "2\n1\n")
 
 
+def indexes_are_offered_with_their_file(grid):
+    grid.type("mkdir p ref; touch p/.infinityignore; cd ref; touch g.fa g.fa.bwt g.fa.sa g.fa.fai g.fa.old g.ann h.fa.bwt")
+    names = ["g.fa", "g.fa.bwt", "g.fa.fai", "g.fa.sa"]
+    grid.script("p/job", 'ls "$(echo $1 | cut -d/ -f1,2)"')
+    job = "./job ../ref/g.fa"
+    expect(grid.list_offers(job, "cd p"), [f"{grid.folder}/ref/{name}" for name in names])
+    # An answer about the file does not cover them.
+    grid.type("cd p; infinity places add ../ref/g.fa")
+    expect(grid.list_offers(job, "cd p"), [f"{grid.folder}/ref/{name}" for name in names[1:]])
+    grid.type(grid.find_answer(f"cd p; {RUN} {job}").replace("infinity", "cd p; infinity", 1))
+    expect(grid.type(f"cd p; {RUN} {job}").split(), names)
+    # In the home directory, only the named file is sent unasked.
+    offers = grid.list_offers("cat genome.fa", "cd; touch genome.fa genome.fa.bwt")
+    expect([os.path.basename(path) for path in offers], ["genome.fa.bwt"])
+
+
 def chain_of_job_files_does_not_ask(grid):
     write_job_file(grid, "Program=/bin/sh\nArguments=-c;echo 7 >token_counts.csv;\nSaveTo=.")
     write_job_file(grid, "Program=/bin/cp\nArguments=token_counts.csv;out;\nSaveTo=.\n[Input 1]\nPath=token_counts.csv",
@@ -227,5 +243,5 @@ if __name__ == "__main__":
                        job_file_has_its_own_answers, private_file_is_left_out, http_job_is_refused_with_the_command,
                        posted_job_file_makes_no_place, job_file_plants_no_module, job_file_asks_about_needed_hidden_files,
                        job_file_gets_no_base_interpreter, job_file_gets_indexes_and_needs_no_project,
-                       chain_of_job_files_does_not_ask, one_answer_covers_no_project,
+                       indexes_are_offered_with_their_file, chain_of_job_files_does_not_ask, one_answer_covers_no_project,
                        folder_in_unused_software_is_offered, left_out_holds_for_anything, left_out_activation_is_named]}, n_hosts=1)

@@ -168,7 +168,8 @@ char *
 inf_mention_find_repository (const InfMention *mention, const char *real, const InfJobSpec *spec,
                              const InfJobFindings *findings, InfPlaceFilter *filter)
 {
-  if (mention->naming < INF_NAMED_IN_SCRIPT || !g_file_test (real, G_FILE_TEST_IS_REGULAR))
+  if (mention->naming < INF_NAMED_IN_SCRIPT || mention->is_index
+      || !g_file_test (real, G_FILE_TEST_IS_REGULAR))
     return NULL;
 
   g_autofree char *dir = g_path_get_dirname (real);
@@ -195,7 +196,7 @@ inf_mention_is_sent_unasked (const InfMention *mention, const char *real, const 
   if (!(spec->gets_named_files || spec->job_file) || !below
       || mention->naming < INF_NAMED_IN_SCRIPT)
     return FALSE;
-  if (spec->no_project && mention->naming == INF_NAMED_IN_SCRIPT)
+  if (mention->is_index || (spec->no_project && mention->naming == INF_NAMED_IN_SCRIPT))
     return FALSE;
   if (stat (real, &info) != 0 || !S_ISREG (info.st_mode)
       || !inf_input_names_is_direct (names, mention->path))

@@ -14,8 +14,10 @@
 #include "grid/submit/inputs/inf-offer-rules.h"
 #include "grid/submit/inputs/inf-private-offers.h"
 #include "grid/submit/inputs/inf-variable-choice.h"
+#include "libinfinity/spec/inf-array-tasks.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-project-folder.h"
+#include "libinfinity/spec/inf-tools.h"
 
 #include <fcntl.h>
 #include <stdlib.h>
@@ -386,6 +388,50 @@ consider_all (Chooser *self, const GPtrArray *mentions, gboolean is_final)
     consider (self, mentions->pdata[i], is_final);
 }
 
+/* Returns: (transfer full): the paths beside @path that may be its index files */
+static char **
+list_indexes (const char *path)
+{
+  g_autoptr (GStrvBuilder) indexes = g_strv_builder_new ();
+  g_auto (GStrv) usual = inf_array_list_indexes (path);
+
+  g_strv_builder_addv (indexes, (const char **)usual);
+  for (const char *const *suffix = inf_tools_get (INF_TOOL_INDEX_SUFFIXES); *suffix; suffix++)
+    {
+      g_autofree char *index = **suffix == '*' ? g_strconcat (path, *suffix + 1, NULL) : NULL;
+
+      if (index && g_file_test (index, G_FILE_TEST_IS_REGULAR))
+        g_strv_builder_add (indexes, index);
+    }
+  return g_strv_builder_end (indexes);
+}
+
+/* Programs open the indexes beside a file that the job gets, or that is offered. */
+static void
+consider_indexes (Chooser *self, const InfMention *mention)
+{
+  g_autofree char *folder = g_path_get_dirname (mention->path);
+
+  /* The scan decides about the files in an input folder, and about the indexes of a match. */
+  if (mention->naming < INF_NAMED_IN_SCRIPT || is_in_match (self, mention->path)
+      || is_input (self, folder))
+    return;
+
+  g_autofree char *real = realpath (mention->path, NULL);
+  if (!real || !g_file_test (real, G_FILE_TEST_IS_REGULAR))
+    return;
+  if (!g_hash_table_contains (self->offered, real) && !is_input (self, real))
+    return;
+
+  g_auto (GStrv) indexes = list_indexes (mention->path);
+  for (char **path = indexes; *path; path++)
+    {
+      const InfMention index = { *path, INF_NAMED_IN_SCRIPT, mention->source, .is_index = TRUE };
+
+      consider (self, &index, TRUE);
+    }
+}
+
 /* A script that is chosen may name further paths, and make others certain. So nothing is offered
  * until all have been read.
  *
@@ -414,6 +460,10 @@ consider_mentions (Chooser *self, gboolean is_final)
   g_ptr_array_set_size (self->aliases, 0);
   consider_all (self, inf_input_names_get_mentions (names), TRUE);
   consider_all (self, inf_input_names_get_guesses (names), TRUE);
+
+  const GPtrArray *mentions = inf_input_names_get_mentions (names);
+  for (guint i = 0; i < mentions->len; i++)
+    consider_indexes (self, mentions->pdata[i]);
   return self->chosen->len > n_before;
 }
 
