@@ -27,7 +27,8 @@
 
 /* The only programs that are run, and the only files that set up a module system. */
 #define CONDA_PROGRAM "(^|/)(conda|mamba|micromamba)(\\.exe)?$"
-#define MODULE_INIT "(?i:lmod|modules).*/init/((ba|k|z)?sh|profile(\\.sh)?)$"
+#define INIT_FILE "/init/((ba|k|z)?sh|profile(\\.sh)?)$"
+#define MODULE_INIT "(?i:lmod|modules).*" INIT_FILE
 
 /* The bookkeeping of the shell and the tools, which the job doesn't need. */
 #define INTERNAL_NAMES                                                                             \
@@ -441,10 +442,27 @@ is_computed (InfScan *scan, const char *tool, const char *const *args)
   return TRUE;
 }
 
+/* A script can set the variables, so only the name of @path and the user's own shell count. */
+static gboolean
+is_module_init (const InfScan *scan, const char *path)
+{
+  const char *home = g_environ_getenv (scan->spec->tool_env, "MODULESHOME");
+
+  if (inf_scan_matches (MODULE_INIT, path))
+    return TRUE;
+  if (!home || !g_path_is_absolute (home))
+    return FALSE;
+
+  g_autofree char *real_home = inf_path_resolve (home);
+  g_autofree char *real = inf_path_resolve (path);
+  return g_str_has_prefix (real, real_home)
+         && inf_scan_matches ("^" INIT_FILE, real + strlen (real_home));
+}
+
 /* Returns: (transfer full) (nullable): the real path of the module system's initialization file.
  *   Login files in /etc can hold secrets, so they count only as links to it */
 static char *
-find_module_init (const InfScanContext *context)
+find_module_init (const InfScan *scan, const InfScanContext *context)
 {
   g_autofree char *own
       = g_build_filename (get (context, "MODULESHOME") ?: INF_SCAN_MASK, "init/bash", NULL);
@@ -459,8 +477,7 @@ find_module_init (const InfScanContext *context)
     {
       g_autofree char *real = inf_path_resolve (files[i]);
 
-      /* A script can set the variables, so the name decides. */
-      if (inf_scan_matches (MODULE_INIT, real) && g_file_test (real, G_FILE_TEST_IS_REGULAR))
+      if (is_module_init (scan, real) && g_file_test (real, G_FILE_TEST_IS_REGULAR))
         return g_steal_pointer (&real);
     }
   return NULL;
@@ -469,7 +486,7 @@ find_module_init (const InfScanContext *context)
 static gboolean
 scan_module (InfScan *scan, InfScanContext *context, const char *const *argv, GPtrArray *sourced)
 {
-  g_autofree char *init = find_module_init (context);
+  g_autofree char *init = find_module_init (scan, context);
 
   if (!init)
     return FALSE;
@@ -756,7 +773,8 @@ inf_scan_activation_file (InfScan *scan, InfScanContext *context, const char *co
       choose_conda (scan, context, path, "../../../bin/conda");
       scan->replay->has_conda = TRUE;
     }
-  else if (inf_scan_matches ("/profile\\.d/(z00_)?(lmod|modules)\\.sh$|" MODULE_INIT, path))
+  else if (inf_scan_matches ("/profile\\.d/(z00_)?(lmod|modules)\\.sh$", path)
+           || is_module_init (scan, path))
     {
       context->env = g_environ_setenv (context->env, MODULE_CHOICE, path, TRUE);
       scan->replay->has_modules = TRUE;

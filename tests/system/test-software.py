@@ -302,6 +302,17 @@ def modules(case):
     case.type("test ! -e ~/written")
 
 
+def modules_in_any_prefix(case):
+    """Only the user's shell says that the folder is a module system."""
+    prefix = case.folder.parent / "em"
+    create_conda_environment(prefix, "environment-modules")
+    case.type("mkdir -p ~/mods/foo; printf '#%%Module\\nsetenv FOO 1\\n' >~/mods/foo/1")
+    first = f". {prefix}/init/sh; export MODULEPATH=~/mods"
+    for start, asks in ("", []), ("source $MODULESHOME/init/bash; ", [prefix]):
+        printed = run_script(case, f"{start}module load foo/1; echo FOO=$FOO", first, asks=asks)
+        assert printed.endswith("\nFOO=1\n"), printed
+
+
 def locale(case):
     """The job writes a decimal comma, but Infinity's English messages don't."""
     case.type("mkdir ~/locales; localedef -i de_DE -f ISO-8859-1 ~/locales/de_DE")
@@ -718,6 +729,7 @@ NEEDS = {
     shell_script: PYTHON,
     venv: PYTHON,
     conda_activate: SHELL,
+    modules_in_any_prefix: (MICROMAMBA, "micromamba"),
     modules: ("/etc/profile.d/lmod.sh", "lmod"),
     locale: ("/usr/share/i18n/locales/de_DE", "locales"),
     retries: ("/usr/bin/ninja", "ninja-build"),
