@@ -284,7 +284,8 @@ on_inspected (GObject *source, GAsyncResult *result, gpointer user_data)
     return;
   if (script->calls_sbatch && !inf_job_spec_is_array (spec))
     inf_job_draft_set (self->draft, "run", "workflow");
-  else if (script->is_script && !spec->is_script)
+  /* Opening a job file's program as a script would give it the rights of a typed command. */
+  else if (script->is_script && !spec->is_script && !spec->job_file)
     on_script_chosen (self);
 }
 
