@@ -14,6 +14,16 @@ from demo_apps import enter_session, open_apps, run  # noqa: E402  (the path com
 INTEGERS = 10_000_000_000 * os.cpu_count()  # for the first attempt
 PLOT_S = 25  # the time for the plots to fill
 REDRAW_S = 3
+PROJECT_POSITION = ("900", "140")  # of the first heading in My Jobs
+OSCILLATOR = """import math, sys
+gamma, omega = map(float, sys.argv[1:])
+amplitude = 1 / math.hypot(1 - omega ** 2, gamma * omega)
+print(f"amplitude = {amplitude:.2f} power = {gamma * (omega * amplitude) ** 2 / 2:.2f} W")
+"""
+JOBS = """mkdir ~/oscillator; cd ~/oscillator; echo "$1" >sim.py; PATH=/usr/bin
+"$0" run -q --name sweep --sweep gamma=0.1,0.2,0.4 --sweep omega=0.5-1.5:0.02 python3 sim.py {gamma} {omega}
+echo >>sim.py
+for gamma in 0.1 0.2; do "$0" run -q --name night python3 sim.py $gamma 0.99; done"""
 
 
 def take_picture(app, name):
@@ -22,11 +32,12 @@ def take_picture(app, name):
     run("maim", "--hidecursor", "--window", app.window, os.path.join(DOCS, name))
 
 
-def picture_the_client(client):
-    client.press("magnet")
-    client.wait_shows("Sends ")
-    client.press("Run")
-    client.wait_shows("Done in ")
+def picture_the_client(lab, client):
+    """Runs a sweep and two single jobs, and opens their project."""
+    run(*lab.program("oak", "sh", "-ec", JOBS, lab.infinity, OSCILLATOR))
+    client.press("My Jobs")
+    client.wait_shows("Table and Plot")
+    run("xdotool", "mousemove", "--window", client.window, *PROJECT_POSITION, "click", "1", "mousemove", "0", "0")
     client.wait("the plot", lambda: client.find("Plot"))
     take_picture(client, "client-app.png")
 
@@ -50,7 +61,7 @@ def main():
     enter_session()
     build = os.path.abspath(sys.argv[1] if len(sys.argv) > 1 else os.path.join(DOCS, "..", "build"))
     with open_apps(build) as (lab, client, host):
-        picture_the_client(client)
+        picture_the_client(lab, client)
         picture_the_host(lab, host)
 
 
