@@ -319,7 +319,7 @@ inf_sbatch_directive_read (InfScriptRequest *request, char **words, GError **err
       return inf_error_set (error, INF_ERROR_INVALID, "%s", problem);
     }
   if (options->wrapped && words != call->words)
-    return inf_error_set (error, INF_ERROR_INVALID, "--wrap works only as an argument of sbatch");
+    return inf_error_set (error, INF_ERROR_INVALID, "--wrap is not supported as a directive");
   if (call)
     apply_to_call (call, options);
   drop_overridden (&reader.options, &request->later);

@@ -34,6 +34,14 @@ on_plan (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, GVariant *spec, 
 }
 
 static gboolean
+on_inspect (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, GVariant *spec,
+            InfFakeNode *fake)
+{
+  inf_dbus_jobs1_complete_inspect (jobs, invocation, g_variant_new_parsed ("@a{sv} {}"));
+  return TRUE;
+}
+
+static gboolean
 on_preview (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, GVariant *spec,
             const char *copy_id, InfFakeNode *fake)
 {
@@ -263,6 +271,7 @@ inf_fake_node_connect_jobs (InfFakeNode *fake)
   const InfFakeMethod methods[] = {
     { fake->jobs, "handle-plan", G_CALLBACK (on_plan) },
     { fake->jobs, "handle-get-standby", G_CALLBACK (on_get_standby) },
+    { fake->jobs, "handle-inspect", G_CALLBACK (on_inspect) },
     { fake->jobs, "handle-preview", G_CALLBACK (on_preview) },
     { fake->jobs, "handle-approve", G_CALLBACK (on_approve) },
     { fake->jobs, "handle-submit", G_CALLBACK (on_submit) },

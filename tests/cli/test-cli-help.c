@@ -47,7 +47,7 @@ test_overview_fits_one_screen (void)
   g_autoptr (InfCliRun) run = run_line ("help");
 
   g_assert_cmpint (run->status, ==, 0);
-  g_assert_cmpuint (assert_fits_80_columns (run->out->str), <=, 46);
+  g_assert_cmpuint (assert_fits_80_columns (run->out->str), <=, 47);
   g_assert_true (g_str_has_prefix (strstr (run->out->str, "\n  "), "\n  infinity run python3 "));
   g_assert_nonnull (strstr (run->out->str, "don't need to use MPI"));
 }

@@ -41,12 +41,12 @@ static const struct
   /* These options belong to the user's script or to another program. */
   { "common/inf-quantity.c", "--mem=0" },
   { "common/inf-slurm-options.c", "use --nodelist" },
+  { "grid/detect/script/inf-launcher-calls.c", "calls srun with" },
   { "grid/detect/inf-script-scan-activation.c", "|--version|" },
   { "grid/detect/inf-script-scan-project.c", "uv sync --reinstall" },
   { "grid/detect/inf-script-scan-shell.c", "info --base" },
   { "grid/image/inf-image-layout.c", "--format docker-archive" },
   { "libinfinity/spec/inf-infinity-directives.c", "#SBATCH --output" },
-  { "libinfinity/spec/inf-job-script.c", "calls srun with --%s" },
   { "libinfinity/spec/inf-spec-validation.c", "sbatch --array" },
   { "libinfinity/spec/inf-spec-validation.c", "raise --ntasks" },
 };

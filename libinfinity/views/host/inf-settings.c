@@ -396,7 +396,7 @@ static const InfField fields[] = {
     .help = "Let this host run your jobs while your node is away; it gets their files" },
   { "notify-command", INF_CHARS (InfSettings, notify_command),
     .flags = INF_FIELD_NULLABLE | INF_FIELD_OPTIONAL, .key = "node/notify-command",
-    .option = "notify-command", .placeholder = "COMMAND", .label = "Notification command",
+    .option = "notify-command", .placeholder = "COMMAND", .label = "Notify command",
     .default_help = "none",
     .help = "Run this shell command when a job of yours ends that has --notify or asks for mail" },
 
