@@ -14,7 +14,7 @@
 #include "grid/submit/inputs/inf-project-changes.h"
 #include "grid/submit/inputs/inf-script-dir.h"
 #include "grid/submit/inputs/inf-script-logs.h"
-#include "grid/submit/job/inf-kept-code.h"
+#include "grid/submit/job/inf-kept-files.h"
 #include "grid/submit/job/inf-script-changes.h"
 #include "grid/submit/job/inf-sent-files.h"
 #include "grid/submit/task/inf-task-table.h"
@@ -343,7 +343,7 @@ take_snapshot (InfJobReader *self, GError **error)
   inf_job_snapshot_load_software (snapshot, self->context->store, NULL);
   self->sample = sample_files (snapshot);
   if (!self->is_check && !self->is_draft)
-    self->code = inf_code_choice_make (snapshot, self->context->store);
+    self->code = inf_code_choice_make (self->spec, snapshot, self->context->store);
   return TRUE;
 }
 
@@ -383,7 +383,7 @@ inf_job_reader_save (const InfJobReader *self, InfJobStore *store, const InfJob 
 {
   inf_job_store_put_sample (store, job->id_text, self->sample);
   if (self->code
-      && !inf_kept_code_put (inf_job_store_get_db (store), job->id_text, self->code, error))
+      && !inf_kept_files_put (inf_job_store_get_db (store), job->id_text, self->code, error))
     return FALSE;
   return inf_job_store_put_inputs (store, job->id_text, self->snapshot, error);
 }

@@ -81,6 +81,25 @@ def diff_shows_what_ran(grid):
     assert "two-1" in grid.type("infinity job diff one-1 two-1 2>&1", status=1)
 
 
+def diff_hides_secrets(grid):
+    for number in "12":
+        grid.write("rows.csv", f"mass\n{number}\n")
+        grid.type(f"infinity run --name hidden --sweep k=hush{number} --memory {number}00M sh -c 'true --token {{k}}; true --password -hush{number}'")
+        grid.type("infinity run --name rows --each-row rows.csv echo {mass}")
+    printed = grid.type("infinity job diff hidden-1 hidden-2")
+    assert "hush" not in printed and "+--sweep k=(hidden)" in printed and "+--memory" in printed, printed
+    assert "+--each-row" in grid.type("infinity job diff rows-1 rows-2")
+
+
+def retried_array_has_no_single_code(grid):
+    grid.script("step", 'test "$1" = 1')
+    grid.type("infinity run --name fixed --array 1-2 ./step {}", status=123)
+    expect(list_cells(grid, "table", "code"), [("v1",), ("v1",)])
+    grid.script("step", "true")
+    grid.type("infinity job retry fixed-1; infinity job wait fixed-1")
+    expect(list_cells(grid, "table", "code", "state"), [("?", "done"), ("?", "done")])
+
+
 def variables_and_secrets(grid):
     grid.script("fit", 'echo "took = $TOOK"; echo "a warning = 5" >&2')
     grid.type("TOOK='900 ms' infinity run --env API_TOKEN=first-secret ./fit --password=second-secret")
@@ -130,5 +149,5 @@ def bad_requests(grid):
         assert message in printed, printed
 
 
-run_cases({"table": [diff_shows_what_ran, week_of_jobs, variables_and_secrets, text_stays_text, arrays_and_lines, scripts_and_steps,
+run_cases({"table": [diff_shows_what_ran, diff_hides_secrets, retried_array_has_no_single_code, week_of_jobs, variables_and_secrets, text_stays_text, arrays_and_lines, scripts_and_steps,
                      bad_requests]}, n_hosts=2)

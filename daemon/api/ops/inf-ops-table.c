@@ -158,7 +158,8 @@ copy_rows (InfOp *op, InfTaskBrowser *browser, guint *ret_n_rows, GError **error
   if (self->next_task == 0)
     {
       inf_job_table_begin_job (self->table, &(InfJobTableJob){ job->name, job->submitted_unix_us,
-                                                               job->spec, job->findings });
+                                                               job->spec, job->findings,
+                                                               inf_job_may_have_other_code (job) });
       if (!has_tasks || (compares_jobs && !is_array))
         add_own_row (op, job);
     }

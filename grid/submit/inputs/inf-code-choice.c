@@ -5,7 +5,7 @@
 
 #include "common/inf-fd.h"
 #include "common/inf-sha256.h"
-#include "grid/submit/job/inf-kept-code.h"
+#include "grid/submit/job/inf-kept-files.h"
 #include "libinfinity/spec/inf-private-files.h"
 #include "libinfinity/spec/inf-tools.h"
 
@@ -20,6 +20,7 @@ typedef struct
 {
   GPtrArray *files;
   InfStore *store;
+  bool ignores_modes; /* all of the user's files are owner-only */
   gsize size_bytes;
   GChecksum *rest; /* of the files beyond the limit; NULL if there are none */
 } Choice;
@@ -40,7 +41,7 @@ read_text (InfStore *store, const InfObject *object)
 }
 
 static void
-add_file (Choice *choice, const char *path, const InfObject *object)
+add_file (Choice *choice, const char *path, const InfObject *object, guint mode)
 {
   if (choice->files->len >= MAX_FILES)
     {
@@ -49,10 +50,11 @@ add_file (Choice *choice, const char *path, const InfObject *object)
       g_checksum_update (choice->rest, object->id.bytes, sizeof object->id.bytes);
       return;
     }
-  InfKeptFile *file = inf_kept_code_add (choice->files, path, &object->id);
+  InfKeptFile *file = inf_kept_files_add (choice->files, path, &object->id);
   bool fits = object->size_bytes <= MAX_FILE_BYTES
               && choice->size_bytes + object->size_bytes <= MAX_TOTAL_BYTES;
-  if (!fits || inf_file_name_suggests_secret (basename (path)))
+  bool is_private = !choice->ignores_modes && inf_file_mode_is_private (mode);
+  if (!fits || is_private || inf_file_name_suggests_secret (basename (path)))
     return;
   file->content = read_text (choice->store, object);
   choice->size_bytes += object->size_bytes;
@@ -127,23 +129,23 @@ add_software (GPtrArray *files, const InfSoftware *software)
   g_ptr_array_sort (lines, inf_compare_strings);
   char *text = g_strjoinv ("\n", (char **)lines->pdata);
   inf_sha256_of_data (text, strlen (text), id.bytes);
-  inf_kept_code_add (files, INF_KEPT_SOFTWARE, &id)->content
+  inf_kept_files_add (files, INF_KEPT_SOFTWARE, &id)->content
       = g_bytes_new_take (text, strlen (text));
 }
 
 /* @snapshot: has its software loaded, and its files pinned in @store
  * Returns: (transfer full) (element-type InfKeptFile). Blocks */
 GPtrArray *
-inf_code_choice_make (const InfJobSnapshot *snapshot, InfStore *store)
+inf_code_choice_make (const InfJobSpec *spec, const InfJobSnapshot *snapshot, InfStore *store)
 {
-  Choice choice = { inf_kept_code_new (), store };
+  Choice choice = { inf_kept_files_new (), store, spec->has_strict_umask };
   g_autoptr (GPtrArray) entries = g_ptr_array_new ();
   g_autoptr (InfFileList) project = inf_job_snapshot_list_project (snapshot);
   const InfObject *program = snapshot->programs->pdata[0];
 
   add_software (choice.files, snapshot->software);
   if (*snapshot->program_path && program->size_bytes > 0)
-    add_file (&choice, snapshot->program_path, program);
+    add_file (&choice, snapshot->program_path, program, snapshot->program_mode);
   for (guint i = 0; i < project->files->len; i++)
     if (is_code (project->files->pdata[i]))
       g_ptr_array_add (entries, project->files->pdata[i]);
@@ -152,7 +154,7 @@ inf_code_choice_make (const InfJobSnapshot *snapshot, InfStore *store)
     {
       const InfTreeEntry *entry = entries->pdata[i];
 
-      add_file (&choice, entry->path, &entry->object);
+      add_file (&choice, entry->path, &entry->object, entry->mode);
     }
   if (choice.rest)
     {
@@ -161,7 +163,7 @@ inf_code_choice_make (const InfJobSnapshot *snapshot, InfStore *store)
 
       g_checksum_get_digest (choice.rest, id.bytes, &size_bytes);
       g_checksum_free (choice.rest);
-      inf_kept_code_add (choice.files, INF_KEPT_REST, &id);
+      inf_kept_files_add (choice.files, INF_KEPT_REST, &id);
     }
   return choice.files;
 }

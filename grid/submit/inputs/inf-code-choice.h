@@ -2,4 +2,5 @@
 
 #include "grid/submit/inputs/inf-job-snapshot.h"
 
-GPtrArray *inf_code_choice_make (const InfJobSnapshot *snapshot, InfStore *store);
+GPtrArray *inf_code_choice_make (const InfJobSpec *spec, const InfJobSnapshot *snapshot,
+                                 InfStore *store);

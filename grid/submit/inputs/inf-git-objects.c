@@ -10,7 +10,8 @@
 /* See gitformat-pack(5). Objects are named by their hashes in hexadecimal. */
 
 #define MAX_OBJECT_BYTES (16 << 20)
-#define MAX_DELTAS 1000 /* on top of each other; Git's default is 50 */
+#define MAX_TOTAL_BYTES (128 << 20) /* of all objects and deltas that are read */
+#define MAX_DELTAS 1000             /* on top of each other; Git's default is 50 */
 #define MAX_HASH_BYTES 32
 #define SHA1_BYTES 20
 #define BLOCK_BYTES 4096
@@ -32,6 +33,7 @@ struct _InfGitObjects
 {
   char *dir;
   gsize hash_bytes;
+  gsize made_bytes;
   char *root;        /* the tree of the commit */
   GHashTable *trees; /* the content of each tree that has been read, by its name */
 };
@@ -99,13 +101,14 @@ read_at (int fd, guint64 offset, void *data, gsize size_bytes)
 
 /* Returns: (transfer full) (nullable): the content of the zlib stream at @offset */
 static GBytes *
-inflate_at (int fd, guint64 offset)
+inflate_at (InfGitObjects *self, int fd, guint64 offset)
 {
   g_autoptr (GZlibDecompressor) zlib = g_zlib_decompressor_new (G_ZLIB_COMPRESSOR_FORMAT_ZLIB);
   g_autoptr (GByteArray) content = g_byte_array_new ();
   GConverterResult result = G_CONVERTER_CONVERTED;
 
-  while (result == G_CONVERTER_CONVERTED && content->len <= MAX_OBJECT_BYTES)
+  while (result == G_CONVERTER_CONVERTED && content->len <= MAX_OBJECT_BYTES
+         && self->made_bytes <= MAX_TOTAL_BYTES)
     {
       guint8 input[BLOCK_BYTES];
       guint8 output[4 * BLOCK_BYTES];
@@ -119,17 +122,18 @@ inflate_at (int fd, guint64 offset)
                                     G_CONVERTER_NO_FLAGS, &n_used, &n_written, NULL);
       g_byte_array_append (content, output, (guint)n_written);
       offset += n_used;
+      self->made_bytes += n_written;
     }
   return result == G_CONVERTER_FINISHED ? g_byte_array_free_to_bytes (g_steal_pointer (&content))
                                         : NULL;
 }
 
 static GBytes *
-read_loose (const InfGitObjects *self, const char *name)
+read_loose (InfGitObjects *self, const char *name)
 {
   g_autofree char *path = g_strdup_printf ("%s/%.2s/%s", self->dir, name, name + 2);
   inf_autofd int fd = open_file (path);
-  g_autoptr (GBytes) object = fd >= 0 ? inflate_at (fd, 0) : NULL;
+  g_autoptr (GBytes) object = fd >= 0 ? inflate_at (self, fd, 0) : NULL;
 
   if (!object || g_bytes_get_size (object) == 0)
     return NULL;
@@ -247,7 +251,7 @@ take_distance (Cursor *cursor)
 
 /* @n_deltas: how many objects are waiting for this one as their base */
 static GBytes *
-read_packed (const InfGitObjects *self, int index_fd, int pack_fd, guint64 offset, guint n_deltas)
+read_packed (InfGitObjects *self, int index_fd, int pack_fd, guint64 offset, guint n_deltas)
 {
   guint8 header[2 * MAX_HASH_BYTES] = { 0 };
   Cursor cursor = { header, header + MAX_HASH_BYTES, FALSE };
@@ -273,15 +277,17 @@ read_packed (const InfGitObjects *self, int index_fd, int pack_fd, guint64 offse
     }
   guint64 data_offset = offset + (guint64)(cursor.at - header);
   if (type < TYPE_OFFSET_DELTA)
-    return inflate_at (pack_fd, data_offset);
+    return inflate_at (self, pack_fd, data_offset);
 
   g_autoptr (GBytes) base = read_packed (self, index_fd, pack_fd, base_offset, n_deltas + 1);
-  g_autoptr (GBytes) delta = base ? inflate_at (pack_fd, data_offset) : NULL;
-  return delta ? apply_delta (base, delta) : NULL;
+  g_autoptr (GBytes) delta = base ? inflate_at (self, pack_fd, data_offset) : NULL;
+  GBytes *content = delta ? apply_delta (base, delta) : NULL;
+  self->made_bytes += content ? g_bytes_get_size (content) : 0;
+  return content;
 }
 
 static GBytes *
-read_object (const InfGitObjects *self, const char *name)
+read_object (InfGitObjects *self, const char *name)
 {
   GBytes *content = read_loose (self, name);
   g_autofree char *packs = g_build_filename (self->dir, "pack", NULL);

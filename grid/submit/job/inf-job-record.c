@@ -351,3 +351,14 @@ inf_job_continue (InfJob *job, guint attempt, guint n_failures, gint64 kept_us)
   job->retries.n_failures = n_failures;
   job->kept_us = MIN (kept_us, (gint64)job->spec->time_limit_us);
 }
+
+/* Returns: whether the job, or some of its tasks, may have run with other files than it has now:
+ *   on the standby, or before the retry of an array */
+bool
+inf_job_may_have_other_code (const InfJob *job)
+{
+  for (guint i = 0; i < job->notices->len; i++)
+    if (inf_cause_is (job->notices->pdata[i], INF_CAUSE_OLDER_INPUTS))
+      return true;
+  return inf_job_is_array (job) && job->findings->is_refreshed && job->findings->n_changed > 0;
+}

@@ -3,7 +3,7 @@
 #include "common/inf-db.h"
 #include "common/inf-error.h"
 #include "common/record/inf-message.h"
-#include "grid/submit/job/inf-kept-code.h"
+#include "grid/submit/job/inf-kept-files.h"
 #include "grid/submit/job/inf-sent-files.h"
 #include "libinfinity/spec/inf-job-name.h"
 
@@ -58,7 +58,7 @@ static const char tables[]
       "CREATE TABLE parts ("
       "  job TEXT NOT NULL, host BLOB NOT NULL, round INTEGER NOT NULL, outputs BLOB NOT NULL,"
       "  statement BLOB NOT NULL, kind INTEGER NOT NULL, is_copy INTEGER NOT NULL,"
-      "  PRIMARY KEY (job, host, round, is_copy));" CHANGES_TABLE INF_KEPT_CODE_TABLES;
+      "  PRIMARY KEY (job, host, round, is_copy));" CHANGES_TABLE INF_KEPT_FILES_TABLES;
 
 static const InfDbMigration migrations[] = {
   { RUNS_TABLE
@@ -74,7 +74,7 @@ static const InfDbMigration migrations[] = {
     "UPDATE jobs SET findings"
     "  = CAST ('job findings' || substr (spec, length ('stored job spec') + 1) AS BLOB)" },
   { CHANGES_TABLE },
-  { "ALTER TABLE jobs DROP COLUMN reason;" INF_KEPT_CODE_TABLES },
+  { "ALTER TABLE jobs DROP COLUMN reason;" INF_KEPT_FILES_TABLES },
   { NULL },
 };
 
@@ -624,7 +624,7 @@ inf_job_store_remove (InfJobStore *store, InfJob *job, GError **error)
   return inf_db_execute (store->db, error, "DELETE FROM jobs WHERE id = ?1",
                          INF_DB_TEXT (job->id_text))
          && delete_inputs (store, job->id_text, error)
-         && inf_kept_code_remove (store->db, job->id_text, error)
+         && inf_kept_files_remove (store->db, job->id_text, error)
          && delete_outputs (store, job->id_text, error)
          && inf_job_store_remove_tasks (store, job, error);
 }
@@ -776,7 +776,7 @@ inf_job_store_get_sent_files (InfJobStore *store)
   return store->sent_files;
 }
 
-/* Returns: (transfer none): for the functions of inf-kept-code.h */
+/* Returns: (transfer none): for the functions of inf-kept-files.h */
 InfDb *
 inf_job_store_get_db (InfJobStore *store)
 {

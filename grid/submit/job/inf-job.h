@@ -158,6 +158,7 @@ InfJob *inf_job_new (const guint8 id[INF_JOB_ID_SIZE_BYTES], const char *name,
 void inf_job_set_spec (InfJob *job, const InfJobSpec *spec);
 void inf_job_set_findings (InfJob *job, const InfJobFindings *findings);
 gboolean inf_job_is_array (const InfJob *job);
+bool inf_job_may_have_other_code (const InfJob *job);
 InfRun *inf_job_get_run (const InfJob *job);
 InfJobState inf_job_get_state (const InfJob *job);
 gboolean inf_job_is_finished (const InfJob *job);

@@ -3,8 +3,9 @@
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
 #include "common/inf-hint.h"
+#include "common/inf-quantity.h"
 #include "common/inf-sanitize.h"
-#include "grid/submit/job/inf-kept-code.h"
+#include "grid/submit/job/inf-kept-files.h"
 #include "grid/submit/task/inf-job-parameters.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/views/inf-difference-view.h"
@@ -55,7 +56,7 @@ find_pairs (InfJobDiff *self, InfDb *db)
         continue;
       for (guint i = 0; i < 2; i++)
         if (pair.versions[i])
-          inf_kept_code_load (db, pair.versions[i]);
+          inf_kept_files_load (db, pair.versions[i]);
       g_array_append_val (self->pairs, pair);
     }
 }
@@ -72,7 +73,8 @@ inf_job_diff_new (InfJobStore *store, const InfJob *one, const InfJob *other)
     {
       self->specs[i] = inf_job_spec_ref (jobs[i]->spec);
       self->names[i] = g_strdup (jobs[i]->name);
-      self->files[i] = inf_kept_code_list (db, jobs[i]->id_text);
+      if (!inf_job_may_have_other_code (jobs[i]))
+        self->files[i] = inf_kept_files_list (db, jobs[i]->id_text);
     }
   self->pairs = g_array_new (FALSE, FALSE, sizeof (Pair));
   self->differences = inf_record_list_new ();
@@ -149,7 +151,7 @@ hide_secret (const char *word, const char *previous)
 
   if (name && inf_job_parameters_is_secret (name + strspn (name, "-"), equals + 1))
     return g_strconcat (name, "=" INF_JOB_PARAMETER_HIDDEN, NULL);
-  bool is_value = *previous == '-' && !strchr (previous, '=') && *word != '-';
+  bool is_value = *previous == '-' && !strchr (previous, '=') && !g_str_has_prefix (word, "--");
   if (inf_job_parameters_is_secret (is_value ? previous + strspn (previous, "-") : "arg", word))
     return g_strdup (INF_JOB_PARAMETER_HIDDEN);
   return NULL;
@@ -161,7 +163,30 @@ show_variable (const char *entry)
   return hide_secret (entry, "") ?: g_strdup (entry);
 }
 
-/* @line: words, each followed by a carriage return */
+/* Returns: (transfer full) (nullable): the shell @code without its secrets, if it has any */
+static char *
+hide_secrets_in_code (const char *code)
+{
+  g_auto (GStrv) words = NULL;
+  bool has_secret = false;
+
+  if (!g_shell_parse_argv (code, NULL, &words, NULL) || !words[1])
+    return NULL;
+  /* From the end, so that each word still has the original before it. */
+  for (guint i = g_strv_length (words); i-- > 0;)
+    {
+      char *hidden = hide_secret (words[i], i > 0 ? words[i - 1] : "");
+
+      if (!hidden)
+        continue;
+      inf_set_string (&words[i], hidden);
+      has_secret = true;
+    }
+  g_autofree char *joined = g_strjoinv (" ", words);
+  return has_secret ? g_shell_quote (joined) : NULL;
+}
+
+/* @line: words, each followed by a carriage return. The rest is compared, but not shown */
 static char *
 show_command (const char *line)
 {
@@ -170,7 +195,8 @@ show_command (const char *line)
 
   for (guint i = 0; words[i] && words[i + 1]; i++)
     {
-      g_autofree char *word = hide_secret (words[i], i > 0 ? words[i - 1] : "");
+      g_autofree char *word
+          = hide_secrets_in_code (words[i]) ?: hide_secret (words[i], i > 0 ? words[i - 1] : "");
       bool is_plain = *words[i] && !strpbrk (words[i], " \t\n'\"\\$;&|<>*?");
 
       if (!word)
@@ -197,6 +223,45 @@ add_count (GStrvBuilder *lines, const char *option, guint count)
   add_option (lines, option, value);
 }
 
+static void
+add_parameters (GStrvBuilder *lines, const InfJobSpec *spec)
+{
+  g_auto (GStrv) secret_names = inf_job_parameters_list_secret_names (spec);
+
+  for (char **sweep = spec->sweep; sweep && *sweep; sweep++)
+    {
+      g_autofree char *name = g_strndup (*sweep, strcspn (*sweep, "="));
+      g_autofree char *hidden
+          = g_strdup_printf ("--sweep\r%s=" INF_JOB_PARAMETER_HIDDEN "\r%s", name, *sweep);
+
+      if (g_strv_contains ((const char *const *)secret_names, name))
+        g_strv_builder_add (lines, hidden);
+      else
+        add_option (lines, "--sweep", *sweep);
+    }
+  if (!spec->each_row || !spec->rows)
+    return;
+  g_autofree char *rows = g_strjoinv ("\n", spec->rows);
+  g_autofree char *hash = g_compute_checksum_for_string (G_CHECKSUM_SHA256, rows, -1);
+  g_autofree char *line = g_strdup_printf ("--each-row\r%s\r%s", spec->each_row, hash);
+  g_strv_builder_add (lines, line);
+}
+
+static void
+add_resources (GStrvBuilder *lines, const InfJobSpec *spec)
+{
+  g_autofree char *memory
+      = spec->memory_bytes > 0 ? inf_quantity_format_size (spec->memory_bytes) : NULL;
+  g_autofree char *limit = inf_quantity_format_limit (spec->time_limit_us);
+
+  add_count (lines, "--nodes", spec->nodes);
+  add_count (lines, "--ranks", spec->ranks);
+  add_count (lines, "--cpus-per-rank", spec->cpus_per_rank);
+  add_count (lines, "--gpus", spec->gpus);
+  add_option (lines, "--memory", memory);
+  add_option (lines, "--time-limit", limit);
+}
+
 /* Returns: (transfer full): the job's programs with their arguments, and its tasks and size */
 static char **
 list_command (const InfJobSpec *spec)
@@ -214,15 +279,11 @@ list_command (const InfJobSpec *spec)
         g_string_append_printf (line, "%s\r", *arg);
       g_strv_builder_add (lines, line->str);
     }
-  for (char **sweep = spec->sweep; sweep && *sweep; sweep++)
-    add_option (lines, "--sweep", *sweep);
+  add_parameters (lines, spec);
   add_option (lines, "--array", spec->array);
   add_option (lines, "--each", spec->each);
   add_option (lines, "--each-line", spec->each_line);
-  add_option (lines, "--each-row", spec->each_row);
-  add_count (lines, "--ranks", spec->ranks);
-  add_count (lines, "--cpus-per-rank", spec->cpus_per_rank);
-  add_count (lines, "--gpus", spec->gpus);
+  add_resources (lines, spec);
   add_option (lines, "cd", spec->working_dir);
   return g_strv_builder_end (lines);
 }

@@ -52,6 +52,7 @@ typedef struct
 {
   const char *name;
   const char *when;
+  bool may_have_other_code;
 } Job;
 
 typedef struct
@@ -158,7 +159,8 @@ void
 inf_job_table_begin_job (InfJobTable *self, const InfJobTableJob *job)
 {
   g_autofree char *when = inf_quantity_format_time (job->submitted_unix_us);
-  const Job added = { save_text (self, job->name), save_text (self, when) };
+  const Job added
+      = { save_text (self, job->name), save_text (self, when), job->may_have_other_code };
 
   g_array_append_val (self->jobs, added);
   g_ptr_array_add (self->specs, (gpointer)inf_job_spec_ref (job->spec));
@@ -382,7 +384,7 @@ set_fixed_cells (InfJobTable *self, guint position, const Row *row)
   const char *cells[N_COLUMNS] = {
     [COLUMN_NAME] = g_string_chunk_insert (self->texts, name),
     [COLUMN_WHEN] = job->when,
-    [COLUMN_CODE] = self->codes->pdata[row->job],
+    [COLUMN_CODE] = job->may_have_other_code ? "?" : self->codes->pdata[row->job],
     [COLUMN_JOB] = job->name,
     [COLUMN_TASK] = index,
     [COLUMN_VALUE] = *row->value ? row->value : index,

@@ -30,6 +30,7 @@ typedef struct
   gint64 submitted_unix_us;
   const InfJobSpec *spec;
   const InfJobFindings *findings;
+  bool may_have_other_code;
 } InfJobTableJob;
 
 /**

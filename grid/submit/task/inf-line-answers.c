@@ -17,7 +17,10 @@
  * "1 234" and "1 x 10^3" would all pass for 1. A dash between spaces separates answers, and a word
  * before an equals sign is the next name. */
 #define JOINT_PATTERN "(?<=\\d)(?:'|\\s*+[*/^+x×·eE]?\\s*+)(?=[-+]?\\d[^\\s=,;]*+(?!=))"
-#define VALUE_PATTERN "[\"']?((?:[^\\s=,;\"')}\\]]|,(?=\\d)|" JOINT_PATTERN ")++)"
+/* "1 min 30 s" is a text too. */
+#define DURATION_PATTERN "\\d+ ?(?:d|h|min)(?: \\d[\\d.]* ?(?:h|min|ms|s))+\\b"
+#define VALUE_PATTERN                                                                              \
+  "[\"']?(" DURATION_PATTERN "|(?:[^\\s=,;\"')}\\]]|,(?=\\d)|" JOINT_PATTERN ")++)"
 #define ANSWER_PATTERN NAME_PATTERN "\\s*" SIGN_PATTERN "\\s*" VALUE_PATTERN
 
 enum
@@ -134,6 +137,18 @@ skip_uncertainty (const char *text)
   return text;
 }
 
+/* Returns: the end of the factors with negative powers at @text, as in " h-1" or " m^-2 s^-1" */
+static const char *
+skip_inverse_units (const char *text)
+{
+  if (*text != ' ' || !g_ascii_isalpha (text[1]))
+    return text;
+  const char *power = text + 1 + strspn (text + 1, G_CSET_a_2_z G_CSET_A_2_Z);
+  power += *power == '^';
+  gboolean is_inverse = *power == '-' && g_ascii_isdigit (power[1]) && !g_ascii_isalnum (power[2]);
+  return is_inverse ? skip_inverse_units (power + 2) : text;
+}
+
 /* Reads the unit at the start of the @gap between a number and the next name, and removes it from
  * @gap. An unknown word right before that name is a part of the name instead.
  *
@@ -146,6 +161,8 @@ take_unit (Span *gap, gboolean is_before_name)
   if (*start == '(' || *start == '[')
     start++;
   const char *end = start + strcspn (start, " ,;:\"')]}");
+  if (skip_inverse_units (end) <= gap->end)
+    end = skip_inverse_units (end);
   if (start == gap->start || end == start || end > gap->end || end - start > MAX_UNIT_BYTES)
     return NULL;
 

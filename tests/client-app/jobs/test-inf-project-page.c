@@ -1,3 +1,4 @@
+#include "client-app/jobs/inf-diff-window.h"
 #include "tests/client-app/inf-client-fixture.h"
 #include "tests/client-app/inf-jobs-scenario.h"
 #include "widgets/preview/inf-csv-plot.h"
@@ -214,6 +215,34 @@ test_opens_job (InfClientFixture *fixture, gconstpointer data)
   INF_GUI_WAIT (lists (fixture, "sim night-3 night-9 night-2 survey fit-1 Other Jobs sum-1"));
 }
 
+static GtkWidget *
+find_diff_text (void)
+{
+  GListModel *windows = gtk_window_get_toplevels ();
+  g_autoptr (GtkWindow) last
+      = g_list_model_get_item (windows, g_list_model_get_n_items (windows) - 1);
+
+  return INF_IS_DIFF_WINDOW (last) ? inf_gui_test_find (GTK_WIDGET (last), GTK_TYPE_TEXT_VIEW, NULL)
+                                   : NULL;
+}
+
+static void
+test_compares_jobs (InfClientFixture *fixture, gconstpointer data)
+{
+  g_autofree char *text = NULL;
+
+  open_project (fixture);
+  g_assert_true (starts_with (fixture, "night-9"));
+  inf_desktop_node_answer (fixture->node, "Jobs1.Diff",
+                           g_variant_new_parsed ("([{'kind': <'changed'>, 'path': <'<b>.py'>, "
+                                                 "'lines': <'-a\\n+b\\n'>}],)"));
+  gtk_widget_activate_action (GTK_WIDGET (get_table (fixture)), "project.compare", "s", "night-2");
+  INF_GUI_WAIT (find_diff_text ());
+  g_object_get (gtk_text_view_get_buffer (GTK_TEXT_VIEW (find_diff_text ())), "text", &text, NULL);
+  g_assert_cmpstr (text, ==, "-night-2\n+night-9\nChanged: <b>.py\n-a\n+b\n");
+  gtk_window_destroy (GTK_WINDOW (gtk_widget_get_root (find_diff_text ())));
+}
+
 static void
 test_remembers_axes (InfClientFixture *fixture, gconstpointer data)
 {
@@ -256,6 +285,7 @@ main (int argc, char **argv)
   INF_CLIENT_TEST ("/project-page/table-and-plot", test_table_and_plot);
   INF_CLIENT_TEST ("/project-page/sorts-and-searches", test_sorts_and_searches);
   INF_CLIENT_TEST ("/project-page/opens-job", test_opens_job);
+  INF_CLIENT_TEST ("/project-page/compares-jobs", test_compares_jobs);
   INF_CLIENT_TEST ("/project-page/remembers-axes", test_remembers_axes);
   INF_CLIENT_TEST ("/project-page/failure", test_failure);
   return g_test_run ();

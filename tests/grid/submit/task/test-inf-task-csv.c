@@ -123,6 +123,7 @@ test_units (void)
     const char *cells; /* the answer and the unit of both rows */
   } cases[] = {
     { "t = 900 ms", "t = 1.2 s", "900 ms 1200 ms" },
+    { "t = 3 km h-1", "t = 5 m s^-1", "3 km h-1 5 m s^-1" },
     { "1.2 s", "900ms", "1.2 s 0.9 s" },
     { "t: 2 min.", "t: 30 s, done", "2 min 0.5 min" },
     { "m = 1 GiB", "m = 512 MiB", "1 GiB 0.5 GiB" },

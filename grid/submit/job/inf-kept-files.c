@@ -1,4 +1,4 @@
-#include "grid/submit/job/inf-kept-code.h"
+#include "grid/submit/job/inf-kept-files.h"
 
 #include <string.h>
 
@@ -14,14 +14,14 @@ file_free (gpointer data)
 
 /* Returns: (transfer full) (element-type InfKeptFile): an empty list */
 GPtrArray *
-inf_kept_code_new (void)
+inf_kept_files_new (void)
 {
   return g_ptr_array_new_with_free_func (file_free);
 }
 
 /* Returns: (transfer none): the new item, without content */
 InfKeptFile *
-inf_kept_code_add (GPtrArray *files, const char *path, const InfObjectId *id)
+inf_kept_files_add (GPtrArray *files, const char *path, const InfObjectId *id)
 {
   InfKeptFile *file = g_new0 (InfKeptFile, 1);
 
@@ -104,7 +104,7 @@ insert_list (InfDb *db, const char *version, const GPtrArray *files, GError **er
 
 /* Replaces the files of a job, in one transaction. The error is as for inf_db_fail(). */
 bool
-inf_kept_code_put (InfDb *db, const char *job_id, const GPtrArray *files, GError **error)
+inf_kept_files_put (InfDb *db, const char *job_id, const GPtrArray *files, GError **error)
 {
   g_autofree char *old_version = dup_version (db, job_id);
   g_autofree char *version = identify (files);
@@ -121,25 +121,25 @@ inf_kept_code_put (InfDb *db, const char *job_id, const GPtrArray *files, GError
 /* Returns: (transfer full) (nullable) (element-type InfKeptFile): the job's files, sorted by path
  *   and without content; %NULL if none were kept */
 GPtrArray *
-inf_kept_code_list (InfDb *db, const char *job_id)
+inf_kept_files_list (InfDb *db, const char *job_id)
 {
   g_autofree char *version = dup_version (db, job_id);
 
   if (!version)
     return NULL;
-  GPtrArray *files = inf_kept_code_new ();
+  GPtrArray *files = inf_kept_files_new ();
   g_auto (InfDbQuery) query
       = inf_db_query (db, NULL, "SELECT path, id FROM code_lists WHERE version = ?1 ORDER BY path",
                       INF_DB_TEXT (version));
   InfObjectId id;
   for (char *path; inf_db_next (&query, INF_DB_INTO (path), INF_DB_INTO_ID (id)); g_free (path))
-    inf_kept_code_add (files, path, &id);
+    inf_kept_files_add (files, path, &id);
   return files;
 }
 
 /* Sets the content of @file, if that was kept. */
 void
-inf_kept_code_load (InfDb *db, InfKeptFile *file)
+inf_kept_files_load (InfDb *db, InfKeptFile *file)
 {
   g_auto (InfDbQuery) query = inf_db_query (
       db, NULL, "SELECT content FROM code_texts WHERE id = ?1", INF_DB_ID (file->id));
@@ -149,7 +149,7 @@ inf_kept_code_load (InfDb *db, InfKeptFile *file)
 }
 
 bool
-inf_kept_code_remove (InfDb *db, const char *job_id, GError **error)
+inf_kept_files_remove (InfDb *db, const char *job_id, GError **error)
 {
   g_autofree char *version = dup_version (db, job_id);
 

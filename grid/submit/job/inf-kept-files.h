@@ -23,7 +23,7 @@ typedef struct
 /* The entry that stands for the files beyond the limit. */
 #define INF_KEPT_REST "/"
 
-#define INF_KEPT_CODE_TABLES                                                                       \
+#define INF_KEPT_FILES_TABLES                                                                      \
   "CREATE TABLE code_texts (id BLOB PRIMARY KEY NOT NULL, content BLOB NOT NULL);"                 \
   "CREATE TABLE code_lists (version TEXT NOT NULL, path TEXT NOT NULL, id BLOB NOT NULL,"          \
   "  PRIMARY KEY (version, path)) WITHOUT ROWID;"                                                  \
@@ -31,10 +31,10 @@ typedef struct
   "CREATE TABLE code (job TEXT PRIMARY KEY NOT NULL, version TEXT NOT NULL);"                      \
   "CREATE INDEX code_by_version ON code (version);"
 
-GPtrArray *inf_kept_code_new (void);
-InfKeptFile *inf_kept_code_add (GPtrArray *files, const char *path, const InfObjectId *id);
+GPtrArray *inf_kept_files_new (void);
+InfKeptFile *inf_kept_files_add (GPtrArray *files, const char *path, const InfObjectId *id);
 
-bool inf_kept_code_put (InfDb *db, const char *job_id, const GPtrArray *files, GError **error);
-GPtrArray *inf_kept_code_list (InfDb *db, const char *job_id);
-void inf_kept_code_load (InfDb *db, InfKeptFile *file);
-bool inf_kept_code_remove (InfDb *db, const char *job_id, GError **error);
+bool inf_kept_files_put (InfDb *db, const char *job_id, const GPtrArray *files, GError **error);
+GPtrArray *inf_kept_files_list (InfDb *db, const char *job_id);
+void inf_kept_files_load (InfDb *db, InfKeptFile *file);
+bool inf_kept_files_remove (InfDb *db, const char *job_id, GError **error);
