@@ -63,7 +63,7 @@ inf_slurm_read_number (const char **text, unsigned *ret_number)
   if (!is_digit (**text))
     return false;
   unsigned long long number = strtoull (*text, &end, 10);
-  if (number > INT32_MAX)
+  if (number > INF_SLURM_MAX_INDEX)
     return false;
   *text = end;
   *ret_number = (unsigned)number;
@@ -377,6 +377,21 @@ inf_slurm_parse_range (const char *text, unsigned max_indices, uint32_t **ret_in
   if (*text != '\0')
     return 0;
   return sort_unique (*ret_indices, n_indices);
+}
+
+/* Returns whether @range is invalid because a number is above %INF_SLURM_MAX_INDEX. */
+bool
+inf_slurm_has_large_number (const char *range)
+{
+  const char *at = range;
+  unsigned number;
+
+  while (*at)
+    if (!is_digit (*at))
+      at++;
+    else if (!inf_slurm_read_number (&at, &number))
+      return true;
+  return false;
 }
 
 /* Returns the SLURM_ARRAY_TASK_STEP of a valid @range: its first stride, or 1 if it has none. */

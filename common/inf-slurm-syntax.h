@@ -6,6 +6,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#define INF_SLURM_MAX_INDEX INT32_MAX
+
 /* The value of --signal. */
 typedef struct
 {
@@ -21,6 +23,7 @@ bool inf_slurm_parse_signal (const char *text, InfSlurmSignal *ret_signal);
 bool inf_slurm_read_export_item (const char **list, char *item);
 unsigned inf_slurm_parse_range (const char *text, unsigned max_indices, uint32_t **ret_indices,
                                 unsigned *ret_max_running);
+bool inf_slurm_has_large_number (const char *range);
 unsigned inf_slurm_find_stride (const char *range);
 
 /* These continue a sentence that starts with the invalid value. */

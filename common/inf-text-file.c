@@ -1,6 +1,7 @@
 #include "common/inf-text-file.h"
 
 #include "common/inf-error.h"
+#include "common/inf-limited-file.h"
 #include "common/inf-plain-text.h"
 
 #include <glib/gi18n.h>
@@ -30,15 +31,15 @@ inf_text_file_decode (const char *data, gsize size_bytes, GError **error)
   return NULL;
 }
 
-/* Like inf_text_file_decode(), for the file @path. The error may be a #GFileError, and names the
+/* Like inf_text_file_decode(), for a file that inf_limited_file_read() accepts. The error names the
  * file. Blocks. */
 char *
-inf_text_file_read (const char *path, GError **error)
+inf_text_file_read (const char *path, guint max_mib, GError **error)
 {
-  g_autofree char *data = NULL;
   gsize size_bytes;
+  g_autofree char *data = inf_limited_file_read (path, max_mib, &size_bytes, error);
 
-  if (!g_file_get_contents (path, &data, &size_bytes, error))
+  if (!data)
     return NULL;
   char *text = inf_text_file_decode (data, size_bytes, error);
   if (!text)

@@ -4,6 +4,7 @@
 #include "cli/inf-passphrase.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
+#include "common/inf-limited-file.h"
 #include "libinfinity/client/inf-client.h"
 #include "libinfinity/views/inf-identity-view.h"
 
@@ -181,6 +182,9 @@ run_export (char **arguments, GError **error)
   return INF_EXIT_SUCCESS;
 }
 
+/* The most that a D-Bus array holds. */
+#define MAX_IDENTITY_MIB 64
+
 static int
 run_import (char **arguments, GError **error)
 {
@@ -189,7 +193,8 @@ run_import (char **arguments, GError **error)
   g_autoptr (InfPassphrase) passphrase = NULL;
   gsize size;
 
-  if (!g_file_get_contents (arguments[0], &content, &size, error))
+  content = inf_limited_file_read (arguments[0], MAX_IDENTITY_MIB, &size, error);
+  if (!content)
     return INF_EXIT_FAILURE;
   identity = inf_client_get_identity (inf_daemon_connection_open (error), error);
   if (!identity)

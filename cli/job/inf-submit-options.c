@@ -330,17 +330,10 @@ apply_export (const char *list, InfJobSpec *spec, GError **error)
 
 /* Reads mpirun's --host and --hostfile. */
 
-#define HOSTFILE_LINE "^\\s*([^\\s=]+)(\\s+(slots|max[_-]slots)\\s*=\\s*[1-9]\\d{0,3})*\\s*$"
-
-/* Returns the digits after "@key=" in a valid hostfile line, or NULL. */
-static char *
-find_count (const char *line, const char *key)
-{
-  g_autofree char *pattern = g_strconcat ("\\s", key, "\\s*=\\s*(\\d+)", NULL);
-  g_auto (GStrv) parts = g_regex_split_simple (pattern, line, 0, 0);
-
-  return g_strdup (parts[1]);
-}
+#define MAX_HOSTFILE_MIB 1
+#define HOSTFILE_COUNT "\\s*=\\s*([1-9]\\d{0,3})"
+#define HOSTFILE_LINE                                                                              \
+  "^([^\\s=]+)(?:\\s+slots" HOSTFILE_COUNT "|\\s+max[_-]slots" HOSTFILE_COUNT ")*+$"
 
 /**
  * host_list_read_file:
@@ -353,7 +346,8 @@ static char **
 host_list_read_file (const char *path, GError **error)
 {
   g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
-  g_autofree char *text = inf_text_file_read (path, error);
+  g_autofree char *text = inf_text_file_read (path, MAX_HOSTFILE_MIB, error);
+  g_autoptr (GRegex) regex = g_regex_new (HOSTFILE_LINE, 0, 0, NULL);
 
   if (!text)
     return NULL;
@@ -365,17 +359,16 @@ host_list_read_file (const char *path, GError **error)
       line[strcspn (line, "#")] = '\0';
       if (!*g_strstrip (line))
         continue;
-      if (!g_regex_match_simple (HOSTFILE_LINE, line, 0, 0))
+      g_autoptr (GMatchInfo) match = NULL;
+      if (!g_regex_match (regex, line, 0, &match))
         {
           g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
                        "%s, line %u: expected 'NAME' or 'NAME slots=N'", path, i + 1);
           return NULL;
         }
-      g_autofree char *slots = find_count (line, "slots");
-      if (!slots)
-        slots = find_count (line, "max[_-]slots");
-      line[strcspn (line, " \t")] = '\0';
-      g_autofree char *entry = g_strconcat (line, slots ? ":" : NULL, slots, NULL);
+      g_auto (GStrv) parts = g_match_info_fetch_all (match);
+      const char *slots = parts[2] && !*parts[2] ? parts[3] : parts[2];
+      g_autofree char *entry = g_strconcat (parts[1], slots ? ":" : NULL, slots, NULL);
       g_strv_builder_add (builder, entry);
     }
 
@@ -404,13 +397,14 @@ static char **
 host_list_resolve (char **entries, guint n_nodes, guint n_ranks, GError **error)
 {
   g_autoptr (GPtrArray) names = g_ptr_array_new_with_free_func (g_free);
+  g_autoptr (GHashTable) indices = g_hash_table_new (g_str_hash, g_str_equal);
   g_autofree guint *counts = g_new0 (guint, g_strv_length (entries) + 1);
   g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
   gboolean has_counts = FALSE;
 
   for (char **entry = entries; *entry; entry++)
     {
-      guint slots, index = names->len;
+      guint slots;
       g_autofree char *name = inf_host_slots_parse (*entry, &slots);
 
       if (!*name || (slots == 0 && strchr (name, ':')))
@@ -419,8 +413,13 @@ host_list_resolve (char **entries, guint n_nodes, guint n_ranks, GError **error)
                        "invalid host '%s': write NAME or NAME:SLOTS", *entry);
           return NULL;
         }
-      if (!g_ptr_array_find_with_equal_func (names, name, g_str_equal, &index))
-        g_ptr_array_add (names, g_steal_pointer (&name));
+      guint index = GPOINTER_TO_UINT (g_hash_table_lookup (indices, name));
+      if (!g_hash_table_contains (indices, name))
+        {
+          index = names->len;
+          g_hash_table_insert (indices, name, GUINT_TO_POINTER (index));
+          g_ptr_array_add (names, g_steal_pointer (&name));
+        }
       has_counts |= slots > 0 || counts[index] > 0;
       counts[index] += MAX (slots, 1);
     }

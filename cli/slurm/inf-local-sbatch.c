@@ -14,6 +14,8 @@
 #include "cli/slurm/inf-slurm-folder.h"
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
+#include "common/inf-limited-file.h"
+#include "libinfinity/spec/inf-script-text.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -24,7 +26,6 @@
 /* sbatch on the user's machine. A host may have written the launcher that calls it, so its options
  * are read as one more #SBATCH line, and never as options of `infinity submit`. */
 
-#define MAX_SCRIPT_BYTES (1 << 20)
 /* Slurm names such a job "sbatch", but a program of that name would be taken for the command. */
 #define PIPED_NAME "stdin"
 
@@ -59,28 +60,20 @@ static char *
 read_script (const char *path, GError **error)
 {
   const char *name = path ?: "/dev/stdin";
-  bool is_stdin = g_str_equal (name, "/dev/stdin");
-  inf_autofd int fd = is_stdin ? dup (STDIN_FILENO) : open (path, O_RDONLY | O_CLOEXEC);
-  g_autofree char *text = g_malloc0 (MAX_SCRIPT_BYTES + 2);
-  size_t size_bytes = 0;
-  ssize_t n_bytes = fd < 0 ? -1 : 1;
+  size_t size_bytes;
+  g_autofree char *text = inf_limited_file_read (name, INF_SCRIPT_MAX_MIB, &size_bytes, error);
 
-  while (n_bytes > 0 && size_bytes <= MAX_SCRIPT_BYTES)
-    {
-      n_bytes = read (fd, text + size_bytes, MAX_SCRIPT_BYTES + 1 - size_bytes);
-      size_bytes += (size_t)MAX (n_bytes, 0);
-    }
+  if (!text)
+    return nullptr;
   const char *problem = inf_script_check_first_line (text);
-  if (n_bytes < 0)
-    inf_error_set_errno (error, INF_ERROR_FAILED, "cannot read the script '%s'", name);
-  else if (problem)
+  if (problem)
     inf_error_set (error, INF_ERROR_INVALID, "'%s' %s", name, problem);
   else if (!g_str_has_prefix (text, "#!"))
     inf_error_set (
         error, INF_ERROR_INVALID,
         "'%s' does not start with a line such as '#!/bin/sh'; use --wrap to run a program", name);
-  else if (size_bytes > MAX_SCRIPT_BYTES || strlen (text) != size_bytes)
-    inf_error_set (error, INF_ERROR_INVALID, "'%s' must be text of at most 1 MiB", name);
+  else if (strlen (text) != size_bytes)
+    inf_error_set (error, INF_ERROR_INVALID, "'%s' must be text", name);
   else
     return g_steal_pointer (&text);
   return nullptr;

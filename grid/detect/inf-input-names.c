@@ -30,6 +30,7 @@ struct _InfInputNames
   GHashTable *scripts;      /* the paths that were read */
   GPtrArray *shell_scripts; /* those of them that only the evaluator reads */
   GPtrArray *withheld;      /* the scripts that it was not allowed to read */
+  GPtrArray *partly_read;   /* the scripts that were too long to read to their end */
   gboolean are_calls_read;  /* since the last of @shell_scripts was added */
   gboolean ignores_number;  /* of an array's tasks, as far as the texts read so far show */
 };
@@ -55,6 +56,7 @@ inf_input_names_free (InfInputNames *self)
   g_ptr_array_unref (self->guesses);
   g_ptr_array_unref (self->shell_scripts);
   g_ptr_array_unref (self->withheld);
+  g_ptr_array_unref (self->partly_read);
   g_free (self);
 }
 
@@ -320,6 +322,22 @@ add_argument (InfInputNames *self, const char *arg, const char *list)
   add_words (self, arg, INF_NAMED_IN_ARGUMENT, list);
 }
 
+static void
+note_partly_read (InfInputNames *self, const char *path)
+{
+  g_autofree char *real = inf_path_resolve (path);
+
+  if (!g_ptr_array_find_with_equal_func (self->partly_read, real, g_str_equal, NULL))
+    g_ptr_array_add (self->partly_read, g_steal_pointer (&real));
+}
+
+/* Returns: (transfer full) (element-type filename): the scripts whose paths may not all be known */
+GPtrArray *
+inf_input_names_list_partly_read (const InfInputNames *self)
+{
+  return g_ptr_array_ref (self->partly_read);
+}
+
 /* Adds the paths that the script at @path names. Those of a shell script are added by the next
  * inf_input_names_read_calls(). */
 void
@@ -328,6 +346,8 @@ inf_input_names_add_script (InfInputNames *self, const char *path)
   if (!g_hash_table_add (self->scripts, g_strdup (path)))
     return;
   g_autofree char *text = inf_script_text_read (path) ?: g_strdup ("");
+  if (inf_script_text_is_too_long (path))
+    note_partly_read (self, path);
   look_for_number (self, text);
   if (*text && inf_script_text_is_shell_file (text, path))
     {
@@ -438,6 +458,7 @@ inf_input_names_new (const InfJobSpec *spec, const InfJobFindings *findings,
   self->guesses = g_ptr_array_new_with_free_func (mention_free);
   self->shell_scripts = g_ptr_array_new_with_free_func (g_free);
   self->withheld = g_ptr_array_new_with_free_func (g_free);
+  self->partly_read = g_ptr_array_new_with_free_func (g_free);
   self->ignores_number = task_values && task_values->len > 1 && !has_values;
 
   add_own_ways (self);
@@ -480,6 +501,8 @@ may_read (const char *real, gpointer user_data)
                         : g_hash_table_contains (self->scripts, real)
                               || reading->gets_file (real, reading->user_data);
 
+  if (is_allowed && inf_script_text_is_too_long (real))
+    note_partly_read (self, real);
   if (is_allowed)
     g_hash_table_add (reading->reached, g_strdup (real));
   else if (!g_ptr_array_find_with_equal_func (self->withheld, real, g_str_equal, NULL))
@@ -562,6 +585,8 @@ inf_input_names_read_calls (InfInputNames *self, InfFileTest gets_file, gpointer
   g_ptr_array_set_size (self->withheld, 0);
   inf_container_use_init (&reading.container);
   gboolean has_time = inf_job_calls_walk (self->spec, NULL, &funcs, &reading);
+  if (!has_time)
+    note_partly_read (self, self->spec->program);
   for (guint i = 0; has_time && i < self->shell_scripts->len; i++)
     {
       g_autofree char *real = inf_path_resolve (self->shell_scripts->pdata[i]);

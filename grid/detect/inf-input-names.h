@@ -44,6 +44,7 @@ InfInputNames *inf_input_names_new (const InfJobSpec *spec, const InfJobFindings
 void inf_input_names_free (InfInputNames *self);
 
 void inf_input_names_add_script (InfInputNames *self, const char *path);
+GPtrArray *inf_input_names_list_partly_read (const InfInputNames *self);
 void inf_input_names_mention (InfInputNames *self, const char *path, InfNaming naming,
                               const char *source);
 void inf_input_names_guess (InfInputNames *self, const char *path, InfNaming naming,

@@ -175,6 +175,10 @@ read_project (InfJobReader *self, const InfJobSpec *spec, GError **error)
     inf_script_logs_place (self->spec, findings);
   if (choice->ignores_number && !self->job)
     inf_notices_add (findings->notices, &(InfCause){ INF_CAUSE_TASK_NUMBER_UNUSED });
+  if (choice->partly_read && !self->job)
+    inf_notices_add_with_paths (findings->notices, &(InfCause){ INF_CAUSE_PARTLY_READ },
+                                (const char *const *)choice->partly_read->pdata,
+                                choice->partly_read->len);
   InfSoftware *software = choice->software;
   guint64 max_copy_bytes
       = self->is_check ? INF_JOB_SNAPSHOT_NO_INPUTS : INF_JOB_SNAPSHOT_MAX_COPY_BYTES;

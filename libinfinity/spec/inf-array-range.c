@@ -23,6 +23,10 @@ inf_array_range_parse (InfArrayRange *range, const char *text, GError **error)
   if (n > INF_JOB_SPEC_MAX_TASKS)
     return inf_error_set (error, INF_ERROR_INVALID, "an array can have at most %d tasks",
                           INF_JOB_SPEC_MAX_TASKS);
+  if (n == 0 && inf_slurm_has_large_number (text))
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "an array can have at most %d tasks, with numbers up to %d",
+                          INF_JOB_SPEC_MAX_TASKS, INF_SLURM_MAX_INDEX);
   if (n == 0)
     return inf_error_set (error, INF_ERROR_INVALID,
                           "invalid array '%s': expected numbers such as 1-100, 1,5,9 or 0-90:10%%4",

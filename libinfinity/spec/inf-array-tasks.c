@@ -21,7 +21,6 @@
  * to find the files that a task names; the hosts use inf-placeholders.c, which cannot link GLib. */
 
 #define MAX_TABLE_MIB 16
-/* Spreadsheets write this at the start of a file. */
 /* Such as {1}, {2/.}, {%} and {//}. */
 #define OTHER_PLACEHOLDER "^\\{([1-9]\\d*[/.]*|%|//)\\}$"
 
@@ -409,7 +408,7 @@ read_list (const char *path, int max_mib, GError **error)
     inf_error_set (error, INF_ERROR_INVALID,
                    "cannot read '%s': expected a regular file of at most %d MiB", path, max_mib);
   else
-    return inf_text_file_read (path, error);
+    return inf_text_file_read (path, (guint)max_mib, error);
   return NULL;
 }
 

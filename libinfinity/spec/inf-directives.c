@@ -32,7 +32,8 @@ split_directive (const InfDirectiveLines *lines, GError **error)
     is_valid = g_utf8_validate (*word, -1, NULL);
   if (!is_valid)
     {
-      inf_error_set (error, INF_ERROR_INVALID, "the line is too long or not UTF-8");
+      inf_error_set (error, INF_ERROR_INVALID, "the line is longer than %d bytes, or not UTF-8",
+                     MAX_LINE_BYTES);
       return NULL;
     }
   return g_steal_pointer (&words);

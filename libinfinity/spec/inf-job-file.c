@@ -255,8 +255,8 @@ load (Parser *parser, const char *data, gsize length_bytes, GError **error)
   g_autofree char *group = NULL;
 
   if (length_bytes > INF_JOB_FILE_MAX_BYTES)
-    return inf_error_set (error, INF_ERROR_TOO_LARGE, "%s",
-                          _ ("The file is too large to be a job file."));
+    return inf_error_set (error, INF_ERROR_TOO_LARGE, _ ("A job file can have at most %d KiB."),
+                          INF_JOB_FILE_MAX_BYTES >> 10);
   g_autofree char *text = inf_text_file_decode (data, length_bytes, error);
   if (!text)
     return FALSE;

@@ -132,6 +132,11 @@ inf_job_script_apply (InfJobSpec *spec, const char *path, GPtrArray *notices, GE
 
   if (!text)
     return inf_error_set (error, INF_ERROR_INVALID, "cannot read job script '%s'", name);
+  if (inf_script_text_is_too_long (path))
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "job script '%s' is larger than the limit of %d MiB; move its data or "
+                          "commands to another file",
+                          name, INF_SCRIPT_MAX_MIB);
   if (!spec->working_dir && !inf_job_spec_has_input (spec, path))
     spec->working_dir = g_path_get_dirname (path);
   if (spec->working_dir && !g_path_is_absolute (spec->working_dir))

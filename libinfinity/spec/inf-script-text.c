@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define MAX_SCRIPT_BYTES (1 << 20)
+#define MAX_SCRIPT_BYTES (INF_SCRIPT_MAX_MIB << 20)
 #define SHELL_SHEBANG "\\A#!.*[/ ](ba|da|k|z|t?c)?sh\\s"
 /* A name without an extension, or with that of a shell or a job script. */
 #define SHELL_SCRIPT_NAME "(/\\.?[^./]+|sh|\\.slurm|\\.sbatch)$"
@@ -66,6 +66,19 @@ inf_script_text_read_raw (const char *path)
   gsize size_bytes;
 
   return read_start (path, &size_bytes);
+}
+
+/* Returns: whether the text at @path goes on after the part that is read. Binary data at the end of
+ *   a script, such as an archive, does not count */
+bool
+inf_script_text_is_too_long (const char *path)
+{
+  struct stat info;
+
+  if (stat (path, &info) != 0 || info.st_size <= MAX_SCRIPT_BYTES)
+    return false;
+  g_autofree char *text = inf_script_text_read_raw (path);
+  return text && strlen (text) == MAX_SCRIPT_BYTES;
 }
 
 /* A shell also runs a script that names no interpreter. */

@@ -516,9 +516,9 @@ inf_job_spec_check (const InfJobSpec *spec, GError **error)
   if (spec->name && !inf_job_name_is_safe (spec->name))
     return inf_error_set (
         error, INF_ERROR_INVALID,
-        "invalid job name '%s': it must be usable as a folder name, and not start with "
-        "'.' or '-'",
-        spec->name);
+        "invalid job name '%s': it must be usable as a folder name, have at most %d bytes, and not "
+        "start with '.' or '-'",
+        spec->name, INF_JOB_NAME_MAX_BYTES);
   if (spec->to && !is_absolute_path (spec->to))
     return inf_error_set (error, INF_ERROR_INVALID, "output directory '%s' is not an absolute path",
                           spec->to);

@@ -289,6 +289,8 @@ foreach group : ['parameters', 'watching']
 endforeach
 test('grid-table', find_program('test-table.py'), args: meson.project_build_root(),
   suite: ['lab', 'sanitized'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs)
+test('grid-limits', find_program('test-limits.py'), args: meson.project_build_root(),
+  suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs)
 test('grid-owner-returns', find_program('test-owner.py'), args: meson.project_build_root(),
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 600, depends: grid_programs)
 foreach group, suite : {'hosts': ['lab', 'long'], 'outputs': 'slow'}

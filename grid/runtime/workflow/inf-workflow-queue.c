@@ -384,6 +384,12 @@ parse_submission (Entry *entry, char **words, uint32_t **ret_indices, FILE *erro
   if (options->array)
     n_steps = inf_slurm_parse_range (options->array, INF_STEP_MAX_QUEUED, ret_indices,
                                      &entry->max_running);
+  if (n_steps == 0 && inf_slurm_has_large_number (options->array))
+    {
+      fprintf (errors, "a workflow can have at most %d steps, with numbers up to %d",
+               INF_STEP_MAX_QUEUED, INF_SLURM_MAX_INDEX);
+      return 0;
+    }
   if (n_steps == 0)
     {
       fprintf (errors, "invalid array: expected numbers such as 1-100, 1,5,9 or 0-90:10%%4");

@@ -29,6 +29,7 @@ inf_file_choice_free (InfFileChoice *self)
   g_ptr_array_unref (self->offers);
   g_ptr_array_unref (self->unsent);
   g_clear_pointer (&self->task_values, g_ptr_array_unref);
+  g_clear_pointer (&self->partly_read, g_ptr_array_unref);
   g_free (self->approval_file);
   g_free (self);
 }

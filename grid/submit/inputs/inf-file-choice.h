@@ -16,6 +16,7 @@
  * @task_values: (nullable): from inf_array_list_values()
  * @approval_file: as in #InfApprovals
  * @ignores_number: see inf_input_names_ignore_number()
+ * @partly_read: (nullable): see inf_input_names_list_partly_read()
  *
  * The user's files that a job gets. Nothing else may add a path to a job, except packages.
  */
@@ -28,6 +29,7 @@ typedef struct
   GPtrArray *task_values;
   char *approval_file;
   gboolean ignores_number;
+  GPtrArray *partly_read;
 } InfFileChoice;
 
 /**

@@ -380,8 +380,9 @@ add_path (Walk *walk, const char *source, const char *place, const char *below,
       g_autofree char *shown = g_filename_display_name (source);
       return inf_error_set (error, INF_ERROR_INVALID,
                             "cannot send input '%s': its name is reserved or not printable UTF-8, "
-                            "or it is nested too deeply; rename it, or add it to .infinityignore",
-                            shown);
+                            "or its path has more than %d names or %d bytes; rename it, or add it "
+                            "to .infinityignore",
+                            shown, INF_JOB_PATH_MAX_DEPTH, INF_JOB_PATH_MAX_BYTES);
     }
   if (walk->scan->files->files->len >= INF_FILE_LIST_MAX_FILES
       || g_hash_table_size (walk->scan->files->parent_times) >= INF_FILE_LIST_MAX_FILES)

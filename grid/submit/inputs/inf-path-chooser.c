@@ -1085,6 +1085,7 @@ inf_path_chooser_choose (const InfChoiceRequest *request, GError **error)
   choice->task_values = request->task_values ? g_ptr_array_ref (request->task_values) : NULL;
   choice->approval_file = g_strdup (self.approvals->file);
   choice->ignores_number = inf_input_names_ignore_number (self.names);
+  choice->partly_read = inf_input_names_list_partly_read (self.names);
   return choice;
 }
 
