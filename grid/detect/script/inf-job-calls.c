@@ -12,17 +12,28 @@
 #include <string.h>
 
 #define MAX_READ_FILES 4096
+#define MAX_READ_BYTES (64 << 20)
 #define MAX_WRAPPERS 16
 /* The job has no such files of the user. */
 #define STARTUP_FILE "/\\.(bashrc|bash_profile|profile|zshrc)$|^/etc/(profile|bashrc$)"
+
+/* A file that the job runs or sources. */
+typedef struct
+{
+  char *real; /* NULL if it is no regular file */
+  bool may_read;
+  char *text; /* NULL if it is not read, or is compiled */
+} Script;
 
 typedef struct
 {
   const InfJobSpec *spec;
   const InfJobCallFuncs *funcs;
   gpointer user_data;
-  GPtrArray *running; /* the real paths of the scripts that enclose the current command */
+  GPtrArray *running;  /* the real paths of the scripts that enclose the current command */
+  GHashTable *scripts; /* by their paths in the job */
   guint n_files;
+  gsize read_bytes;
   guint n_wrappers;
 } Walk;
 
@@ -83,6 +94,41 @@ find_file (const Walk *walk, const char *path)
   return real;
 }
 
+static void
+script_free (gpointer data)
+{
+  Script *script = data;
+
+  g_free (script->real);
+  g_free (script->text);
+  g_free (script);
+}
+
+static bool
+is_within_limits (const Walk *walk)
+{
+  return walk->n_files <= MAX_READ_FILES && walk->read_bytes <= MAX_READ_BYTES;
+}
+
+/* Generated scripts run the same file thousands of times, so each is read once. */
+static const Script *
+get_script (Walk *walk, const char *path)
+{
+  Script *script = g_hash_table_lookup (walk->scripts, path);
+
+  if (script)
+    return script;
+  script = g_new0 (Script, 1);
+  g_hash_table_insert (walk->scripts, g_strdup (path), script);
+  script->real = find_file (walk, path);
+  script->may_read = script->real && walk->funcs->may_read (script->real, walk->user_data);
+  walk->n_files += script->may_read ? 1 : 0;
+  if (script->may_read && is_within_limits (walk))
+    script->text = inf_script_text_read (script->real);
+  walk->read_bytes += script->text ? strlen (script->text) : 0;
+  return script;
+}
+
 /* Reports @call, which runs the file @name, and then the file's commands.
  * @args: (nullable): %NULL if they are not known */
 static void
@@ -93,18 +139,16 @@ follow (Walk *walk, InfJobCall *call, const char *name, char **args, bool is_sou
       = *name == '/' && walk->running->len == 0 && g_file_test (name, G_FILE_TEST_EXISTS)
             ? g_strdup (name)
             : inf_job_call_locate (call, name);
-  g_autofree char *real = path ? find_file (walk, path) : NULL;
   bool is_startup_file = is_sourced && inf_pattern_matches (STARTUP_FILE, name);
-  bool may_read = real && !is_startup_file && walk->funcs->may_read (real, walk->user_data);
+  const Script script = path && !is_startup_file ? *get_script (walk, path) : (Script){};
+  const char *text = script.text;
+  char *real = script.real;
 
-  walk->n_files++;
-  g_autofree char *text
-      = may_read && walk->n_files <= MAX_READ_FILES ? inf_script_text_read (real) : NULL;
   call->script = path ?: name;
   call->text = text;
   if (is_startup_file)
     report (walk, call, INF_CALL_STARTUP_FILE);
-  else if (real && !may_read)
+  else if (real && !script.may_read)
     report (walk, call, INF_CALL_UNSENT_SCRIPT);
   else
     report (walk, call, text ? INF_CALL_SCRIPT : INF_CALL_OTHER);
@@ -271,7 +315,9 @@ inf_job_calls_walk (const InfJobSpec *spec, const char *script, const InfJobCall
 {
   static const InfShellFilter filter = { on_command };
   g_autoptr (GPtrArray) running = g_ptr_array_new ();
-  Walk walk = { spec, funcs, user_data, running };
+  g_autoptr (GHashTable) scripts
+      = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, script_free);
+  Walk walk = { spec, funcs, user_data, running, scripts };
   g_auto (GStrv) env = dup_job_env (spec);
   g_autofree char *dir = inf_job_spec_dup_script_dir (spec);
   g_autoptr (InfShell) shell = inf_shell_new (spec, env, dir, &filter, &walk);
@@ -280,5 +326,5 @@ inf_job_calls_walk (const InfJobSpec *spec, const char *script, const InfJobCall
     run_program (shell, script, NULL);
   for (guint i = 0; !script && i <= spec->commands->len; i++)
     run_program (shell, inf_job_spec_get_program (spec, i), inf_job_spec_get_args (spec, i));
-  return !inf_shell_is_incomplete (shell) && walk.n_files <= MAX_READ_FILES;
+  return !inf_shell_is_incomplete (shell) && is_within_limits (&walk);
 }
