@@ -208,9 +208,9 @@ visit_wrapper (Walk *walk, InfJobCall *call)
     else
       {
         call->assignments = (char **)assignments->pdata;
-        visit (walk, call, arg);
         /* An unknown word may be an option. */
         is_in_options = **arg == '$';
+        visit (walk, call, arg);
       }
 }
 
@@ -241,7 +241,7 @@ visit (Walk *walk, const InfJobCall *outer, char **argv)
   if (is_function || walk->n_wrappers >= MAX_WRAPPERS)
     return;
   walk->n_wrappers += outer->argv ? 1 : 0;
-  if (call.command->kind != INF_SHELL_PROGRAM || is_query)
+  if (!*argv || call.command->kind != INF_SHELL_PROGRAM || is_query)
     report (walk, &call, INF_CALL_OTHER);
   else if (walk->spec->is_script && g_str_equal (*argv, walk->spec->program)
            && !walk->spec->is_workflow)
