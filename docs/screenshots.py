@@ -35,7 +35,7 @@ def take_picture(app, name):
 def picture_the_client(lab, client):
     """Runs a sweep and two single jobs, and opens their project."""
     run(*lab.program("oak", "sh", "-ec", JOBS, lab.infinity, OSCILLATOR))
-    client.press("My Jobs")
+    client.select("Pages", "My Jobs")
     client.wait_shows("Table and Plot")
     run("xdotool", "mousemove", "--window", client.window, *PROJECT_POSITION, "click", "1", "mousemove", "0", "0")
     client.wait("the plot", lambda: client.find("Plot"))
