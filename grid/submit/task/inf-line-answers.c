@@ -149,6 +149,17 @@ skip_inverse_units (const char *text)
   return is_inverse ? skip_inverse_units (power + 2) : text;
 }
 
+/* Returns: whether @word is a sign, or a unit of science that a sentence has no other use for */
+static gboolean
+is_plain_unit (const char *word)
+{
+  static const char *const words[]
+      = { "Ha", "Ry", "Hartree", "Bohr", "Å", "bar", "atm", "mol", "dB", "rad", "deg", NULL };
+
+  return inf_unit_is_known (word) || g_strv_contains (words, word)
+         || g_unichar_type (g_utf8_get_char (word)) == G_UNICODE_CURRENCY_SYMBOL;
+}
+
 /* Reads the unit at the start of the @gap between a number and the next name, and removes it from
  * @gap. An unknown word right before that name is a part of the name instead.
  *
@@ -172,7 +183,7 @@ take_unit (Span *gap, gboolean is_before_name)
   gboolean is_word = starts_with_letter (unit) || g_str_has_prefix (unit, "°");
   /* A name in a sentence has no slash, as in "kcal/mol". */
   gboolean may_be_name = touches_name && !strpbrk (unit, "/^") && !g_str_has_prefix (unit, "°");
-  if (!inf_unit_is_known (unit) && (!is_word || may_be_name || is_filler (unit)))
+  if (!is_plain_unit (unit) && (!is_word || may_be_name || is_filler (unit)))
     return NULL;
   gap->start = end;
   return g_steal_pointer (&unit);
@@ -243,6 +254,24 @@ list_matches (const char *line)
   return matches;
 }
 
+/* Moves the unit of "Time (ms): 900" out of the name.
+ *
+ * Returns: (transfer full) (nullable): the unit */
+static char *
+take_unit_from_name (Match *match, const char *line)
+{
+  const char *open = memrchr (line, '(', (gsize)(match->name.end - line));
+
+  if (!open || open + 1 != match->name.start || match->name.end[-1] != ')' || open == line)
+    return NULL;
+  g_autofree char *unit = dup_span ((Span){ match->name.start, match->name.end - 1 });
+  g_autofree char *word = dup_first_word_of_name ((Span){ line, open });
+  if (!word || !is_plain_unit (unit))
+    return NULL;
+  match->name = (Span){ open - 1 - strlen (word), open - 1 };
+  return g_steal_pointer (&unit);
+}
+
 static void
 find_named_answers (const char *line, const char *task_value, InfLineAnswerFunc func,
                     gpointer user_data)
@@ -252,7 +281,8 @@ find_named_answers (const char *line, const char *task_value, InfLineAnswerFunc 
 
   for (guint i = 0; i < matches->len; i++)
     {
-      const Match *match = &g_array_index (matches, Match, i);
+      Match *match = &g_array_index (matches, Match, i);
+      g_autofree char *named_unit = take_unit_from_name (match, position);
       gboolean is_last = i + 1 == matches->len;
       Span gap = { match->value.end, is_last ? line + strlen (line) : match[1].name.start };
       g_autofree char *name = dup_name (match, (Span){ position, match->name.start }, task_value);
@@ -266,7 +296,7 @@ find_named_answers (const char *line, const char *task_value, InfLineAnswerFunc 
       position = gap.start;
       /* Ordinary sentences have colons too. */
       if (has_letter (last_word) && (match->sign == '=' || is_number (value)))
-        func (&(InfLineAnswer){ name, skip_sign_of_nan (value), unit }, user_data);
+        func (&(InfLineAnswer){ name, skip_sign_of_nan (value), unit ?: named_unit }, user_data);
     }
 }
 
@@ -299,7 +329,7 @@ find_bare_answers (const char *line, InfLineAnswerFunc func, gpointer user_data)
       char *unit = cut_unit (*word);
       if (!is_number (value))
         return FALSE;
-      if (!unit && word[1] && inf_unit_is_known (word[1]))
+      if (!unit && word[1] && is_plain_unit (word[1]))
         {
           word++;
           unit = g_strdup (*word);
