@@ -87,7 +87,8 @@ const InfCommand inf_commands_job_diff[] = {
     .arguments = "JOB JOB",
     .summary = "Show how two jobs differ",
     .details = "Compares the command, the variables, the software, and the scripts and source "
-               "files as the jobs got them. Data files are not compared.",
+               "files as the jobs got them. Of the data files, only those that the "
+               "command names are compared.",
     .examples = "infinity job diff sim-2 night-1",
     .options = options,
     .min_arguments = 2,

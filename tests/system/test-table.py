@@ -91,6 +91,14 @@ def diff_hides_secrets(grid):
     assert "+--each-row" in grid.type("infinity job diff rows-1 rows-2")
 
 
+def diff_has_the_named_files(grid):
+    for number in "12":
+        grid.write("job", f"cat $1 # {number}\n")
+        grid.write("conf/rate.json", f'{{"rate": {number}}}\n')
+        grid.type("infinity run --name named sh job conf/rate.json")
+    expect([row["path"] for row in grid.query("job diff named-1 named-2")], ["conf/rate.json", "job"])
+
+
 def retried_array_has_no_single_code(grid):
     grid.script("step", 'test "$1" = 1')
     grid.type("infinity run --name fixed --array 1-2 ./step {}", status=123)
@@ -149,5 +157,6 @@ def bad_requests(grid):
         assert message in printed, printed
 
 
-run_cases({"table": [diff_shows_what_ran, diff_hides_secrets, retried_array_has_no_single_code, week_of_jobs, variables_and_secrets, text_stays_text, arrays_and_lines, scripts_and_steps,
+run_cases({"table": [diff_shows_what_ran, diff_hides_secrets, diff_has_the_named_files,
+                     retried_array_has_no_single_code, week_of_jobs, variables_and_secrets, text_stays_text, arrays_and_lines, scripts_and_steps,
                      bad_requests]}, n_hosts=2)

@@ -6,6 +6,7 @@
 #include "common/inf-fd.h"
 #include "common/inf-sha256.h"
 #include "grid/submit/job/inf-kept-files.h"
+#include "libinfinity/spec/inf-array-tasks.h"
 #include "libinfinity/spec/inf-private-files.h"
 #include "libinfinity/spec/inf-tools.h"
 
@@ -61,12 +62,33 @@ add_file (Choice *choice, const char *path, const InfObject *object, guint mode)
 }
 
 static bool
-is_code (const InfTreeEntry *entry)
+is_kept (const InfTreeEntry *entry, GHashTable *named)
 {
   return entry->kind == INF_ENTRY_FILE
-         && (inf_tree_entry_is_executable (entry) || inf_tools_match (INF_TOOL_CODE, entry->path)
+         && (g_hash_table_contains (named, basename (entry->path))
+             || inf_tree_entry_is_executable (entry) || inf_tools_match (INF_TOOL_CODE, entry->path)
              || inf_tools_match (INF_TOOL_SOURCES, entry->path)
              || inf_tools_match (INF_TOOL_CONFIGURATIONS, entry->path));
+}
+
+/* Returns: (transfer full): the base names in the job's arguments, as in "--config=conf/a.json" */
+static GHashTable *
+list_named_files (const InfJobSpec *spec)
+{
+  GHashTable *names = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+
+  for (guint i = 0; i <= spec->commands->len; i++)
+    {
+      g_auto (GStrv) words = inf_array_list_words (spec, i, NULL);
+
+      for (char **word = words; *word; word++)
+        {
+          const char *equals = strchr (*word, '=');
+
+          g_hash_table_add (names, g_strdup (basename (equals ? equals + 1 : *word)));
+        }
+    }
+  return names;
 }
 
 static guint
@@ -141,13 +163,14 @@ inf_code_choice_make (const InfJobSpec *spec, const InfJobSnapshot *snapshot, In
   Choice choice = { inf_kept_files_new (), store, spec->has_strict_umask };
   g_autoptr (GPtrArray) entries = g_ptr_array_new ();
   g_autoptr (InfFileList) project = inf_job_snapshot_list_project (snapshot);
+  g_autoptr (GHashTable) named = list_named_files (spec);
   const InfObject *program = snapshot->programs->pdata[0];
 
   add_software (choice.files, snapshot->software);
   if (*snapshot->program_path && program->size_bytes > 0)
     add_file (&choice, snapshot->program_path, program, snapshot->program_mode);
   for (guint i = 0; i < project->files->len; i++)
-    if (is_code (project->files->pdata[i]))
+    if (is_kept (project->files->pdata[i], named))
       g_ptr_array_add (entries, project->files->pdata[i]);
   g_ptr_array_sort (entries, compare_depths);
   for (guint i = 0; i < entries->len; i++)
