@@ -525,6 +525,8 @@ static void
 test_sbatch_preselects_workflow (InfClientFixture *fixture, gconstpointer data)
 {
   g_free (make_file (fixture, "all.sh", "sbatch step.sh\n"));
+  inf_desktop_node_answer (fixture->node, "Jobs1.Inspect",
+                           g_variant_new_parsed ("({'calls-sbatch': <true>},)"));
   inf_desktop_node_fail (fixture->node, "Jobs1.Submit", "the disk is full" INF_HINT "add --to");
   open_ready (fixture);
   select_task (fixture, "own");

@@ -136,7 +136,7 @@ def options_count_as_directives(grid):
     secret = grid.folder.parent / "elsewhere.txt"
     secret.write_text("data\n")
     refuse(grid, "API_TOKEN=abc sbatch --export=API_TOKEN --wrap true", "cannot send your variable API_TOKEN")
-    refuse(grid, f"sbatch -D {secret.parent} --wrap true", "--chdir: the job does not get")
+    refuse(grid, f"sbatch -D {secret.parent} --wrap true", "no terminal", f"places add {secret.parent}")
     refuse(grid, f"sbatch --input {secret} --wrap true", "--input is not supported")
     refuse(grid, f"sbatch --with {secret} --wrap true", "unknown option '--with'")
     refuse(grid, f"sbatch --export=ALL,DATA={secret} --wrap 'cat $DATA'", "no terminal")
