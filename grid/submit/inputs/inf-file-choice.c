@@ -240,6 +240,8 @@ inf_file_choice_measure_offers (GPtrArray *offers, const InfJobSpec *spec,
                                 const InfJobFindings *findings)
 {
   g_autoptr (InfPlaceFilter) filter = inf_place_filter_new (spec, findings);
+  g_autoptr (GPtrArray) inputs = g_ptr_array_new ();
+  g_autofree InfInputAmount *amounts = g_new0 (InfInputAmount, offers->len);
 
   for (guint i = 0; i < offers->len; i++)
     {
@@ -248,7 +250,18 @@ inf_file_choice_measure_offers (GPtrArray *offers, const InfJobSpec *spec,
       if (inf_offer_view_is_software (offer))
         measure_software (filter, offer->path, offer);
       else if (!inf_offer_view_is_private (offer) && offer->kind != INF_OFFER_DESTINATION)
-        inf_input_scan_measure (spec, findings, offer->path, &offer->n_files, &offer->size_bytes);
+        {
+          amounts[inputs->len].path = offer->path;
+          g_ptr_array_add (inputs, offer);
+        }
+    }
+  inf_input_scan_measure (spec, findings, amounts, inputs->len);
+  for (guint i = 0; i < inputs->len; i++)
+    {
+      InfOfferView *offer = inputs->pdata[i];
+
+      offer->n_files = amounts[i].n_files;
+      offer->size_bytes = amounts[i].size_bytes;
     }
 }
 

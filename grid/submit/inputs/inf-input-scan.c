@@ -1152,12 +1152,14 @@ refuse_link (const char *link, const char *real, InfLinkUse use, gpointer user_d
   return FALSE;
 }
 
-/* Like inf_input_scan_count(), for one more @path of the job. After an error, it counts the files
- * up to there. */
+/* Like inf_input_scan_count(), for the path of each of @amounts, as one more path of the job. After
+ * an error, it counts the files up to there. */
 void
-inf_input_scan_measure (const InfJobSpec *spec, const InfJobFindings *findings, const char *path,
-                        guint *ret_n_files, guint64 *ret_size_bytes)
+inf_input_scan_measure (const InfJobSpec *spec, const InfJobFindings *findings,
+                        InfInputAmount *amounts, guint n_amounts)
 {
+  if (n_amounts == 0)
+    return;
   g_autoptr (InfInputNames) names = inf_input_names_new (spec, findings, NULL);
   g_autoptr (InfPlaceFilter) filter = inf_place_filter_new (spec, findings);
   g_autoptr (GPtrArray) values = spec->each ? inf_array_list_values (spec, NULL) : NULL;
@@ -1167,12 +1169,16 @@ inf_input_scan_measure (const InfJobSpec *spec, const InfJobFindings *findings, 
                                    .filter = filter,
                                    .task_values = values,
                                    .decide_link = refuse_link };
-  g_auto (Walk) walk = { 0 };
 
-  walk_init (&walk, &request, TRUE);
-  if (values && g_str_equal (path, walk.working_dir))
-    list_matches (&walk, NULL);
-  add_named (&walk, path, path, NULL);
-  *ret_n_files = g_hash_table_size (walk.scan->sources);
-  *ret_size_bytes = inf_tree_count_bytes (walk.scan->files->files);
+  for (InfInputAmount *amount = amounts; amount < amounts + n_amounts; amount++)
+    {
+      g_auto (Walk) walk = { 0 };
+
+      walk_init (&walk, &request, TRUE);
+      if (values && g_str_equal (amount->path, walk.working_dir))
+        list_matches (&walk, NULL);
+      add_named (&walk, amount->path, amount->path, NULL);
+      amount->n_files = g_hash_table_size (walk.scan->sources);
+      amount->size_bytes = inf_tree_count_bytes (walk.scan->files->files);
+    }
 }

@@ -83,8 +83,16 @@ typedef struct
 
 InfInputScan *inf_input_scan_run (const InfScanRequest *request, InfCopy *copy, GError **error);
 gboolean inf_input_scan_count (const InfScanRequest *request, InfInputCheck *check, GError **error);
+
+typedef struct
+{
+  const char *path;
+  guint n_files;
+  guint64 size_bytes;
+} InfInputAmount;
+
 void inf_input_scan_measure (const InfJobSpec *spec, const InfJobFindings *findings,
-                             const char *path, guint *ret_n_files, guint64 *ret_size_bytes);
+                             InfInputAmount *amounts, guint n_amounts);
 char **inf_input_scan_dup_skipped (const InfInputScan *scan, guint max_paths);
 void inf_input_scan_free (InfInputScan *scan);
 

@@ -536,11 +536,10 @@ offer_project (Chooser *self)
     return;
   if (!needs_approval && !self->approvals->was_sent)
     {
-      guint n_files;
-      guint64 size_bytes;
+      InfInputAmount amount = { project };
 
-      inf_input_scan_measure (spec, self->findings, project, &n_files, &size_bytes);
-      needs_approval = inf_project_folder_is_large (n_files, size_bytes);
+      inf_input_scan_measure (spec, self->findings, &amount, 1);
+      needs_approval = inf_project_folder_is_large (amount.n_files, amount.size_bytes);
     }
   if (needs_approval)
     add_offer (self, project,
