@@ -16,6 +16,7 @@ import job_costs
 import lab_grid
 import openssh
 import rows
+import small_files
 
 SENDER, RECEIVER = "oak", "elm"
 CIPHER = "aes128-gcm@openssh.com"  # OpenSSH's fastest cipher on CPUs with AES instructions
@@ -300,12 +301,13 @@ def main():
              "slow-swarm": functools.partial(measure_swarm, 50, "<= 1.3"),
              "simulated": measure_simulated, "memory": measure_memory,
              "outputs": measure_outputs, "repeated-job": measure_repeated_job, "deaths": measure_deaths, "get": measure_get,
+             "small-files": functools.partial(job_costs.run_as_user, small_files.measure),
              **{name: functools.partial(job_costs.measure, part) for name, part in job_costs.PARTS.items()}}
     parser = rows.parser(__doc__)
     parser.add_argument("--install", action="store_true", help="install the reference programs if missing")
     parser.add_argument("--only", choices=parts, help="run only this part")
     options = parser.parse_args()
-    if options.only in (None, "pair", "swarm", "get"):
+    if options.only in (None, "pair", "swarm", "get", "small-files"):
         ensure_references(options.install)
     table = [row for name, measure in parts.items() if options.only in (None, name)
              for row in measure(os.path.abspath(options.build_dir), options.rounds)]

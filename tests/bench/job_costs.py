@@ -146,7 +146,11 @@ def measure_in_child(part, build_dir, rounds):
             return part(lab, rounds)
 
 
-def measure(part, build_dir, rounds):
-    """Runs one of PARTS as an ordinary user, because root's nodes prepare job folders differently."""
+def run_as_user(part, build_dir, rounds):
+    """Runs a part as an ordinary user, because root's nodes prepare job folders differently."""
     with concurrent.futures.ProcessPoolExecutor(1, multiprocessing.get_context("fork")) as pool:
-        yield pool.submit(measure_in_child, part, build_dir, rounds).result()
+        return pool.submit(measure_in_child, part, build_dir, rounds).result()
+
+
+def measure(part, build_dir, rounds):
+    yield run_as_user(part, build_dir, rounds)
