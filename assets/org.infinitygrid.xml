@@ -849,7 +849,7 @@
     </signal>
     <!-- A peer requested file data from this node. ListRecipients says which peers receive some. -->
     <signal name="UploadStarted"/>
-    <!-- A file was added or renamed. -->
+    <!-- One of the owner's files was added or renamed. The files of jobs cause no signals. -->
     <signal name="FileAdded">
       <arg name="file" type="a{sv}"/>
     </signal>

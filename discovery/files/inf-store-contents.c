@@ -254,7 +254,8 @@ inf_store_move_out (InfStore *store, const InfObjectId *id, const char *path, gi
     return FALSE;
   if (!inf_path_remove_extended_attributes (stored) || !name_without_replacing (stored, path))
     return FALSE;
-  inf_store_notify (store, id, FALSE);
+  if (inf_store_get_state_locked (store, id).is_watched)
+    inf_store_notify (store, id, FALSE);
   return TRUE;
 }
 

@@ -17,6 +17,7 @@ typedef struct
   guint n_pins;
   InfObjectVisibility visibility;
   gboolean is_cached;
+  gboolean is_watched;
   gboolean is_verified;         /* since the store was opened */
   struct timespec mtime, ctime; /* of the object when it was verified */
 } InfObjectState;

@@ -5,6 +5,7 @@
 #include "common/inf-sparse.h"
 #include "common/inf-thread-pool.h"
 #include "discovery/files/inf-chunk-list.h"
+#include "discovery/files/inf-store-watch.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -88,7 +89,7 @@ inf_store_notify (InfStore *store, const InfObjectId *id, gboolean is_present)
 
 /**
  * inf_store_set_changed:
- * @changed: (nullable): called in the main context when an object is added or removed
+ * @changed: (nullable): called in the main context when a watched object is added or removed
  *
  * Replaces the change callback. Call this before other threads use the store.
  */
@@ -257,6 +258,15 @@ ensure_state_locked (InfStore *store, const InfObjectId *id)
       g_hash_table_add (store->states, state);
     }
   return state;
+}
+
+/* Reports the changes of a pinned object, until it is removed after its last pin. */
+void
+inf_store_watch (InfStore *store, const InfObjectId *id)
+{
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&store->lock);
+
+  ensure_state_locked (store, id)->is_watched = TRUE;
 }
 
 static char *
@@ -500,7 +510,8 @@ adopt_locked (InfStore *store, const char *path, const InfObjectId *id, gboolean
   else if (!exists || state->visibility != INF_OBJECT_LISTED)
     {
       state->visibility = INF_OBJECT_LISTED;
-      inf_store_notify (store, id, TRUE);
+      if (state->is_watched)
+        inf_store_notify (store, id, TRUE);
     }
   *ret_existed = exists;
   return TRUE;
@@ -620,8 +631,10 @@ hide_locked (InfStore *store, const InfObjectId *id, gboolean existed)
 {
   InfObjectState *state = ensure_state_locked (store, id);
 
-  if (existed && state->visibility == INF_OBJECT_LISTED)
+  if (existed && state->is_watched && state->visibility == INF_OBJECT_LISTED)
     inf_store_notify (store, id, FALSE);
+  if (state->n_pins == 0)
+    state->is_watched = FALSE;
   state->visibility = INF_OBJECT_HIDDEN;
   if (state->n_pins == 0 && !state->is_cached)
     g_hash_table_remove (store->states, id);

@@ -1,12 +1,17 @@
 #include "daemon/api/bus/inf-bus-views.h"
 
+#include "discovery/files/inf-store-watch.h"
+
 static void
 emit_file_added (InfDBusFiles1 *skeleton, InfNode *node, const InfObjectId *id)
 {
+  InfStore *store = inf_node_get_storage (node)->store;
   InfStoreObject object;
 
-  if (inf_store_stat (inf_node_get_storage (node)->store, id, &object))
-    inf_dbus_files1_emit_file_added (skeleton, inf_view_describe_file (node, &object));
+  if (!inf_store_stat (store, id, &object))
+    return;
+  inf_store_watch (store, id);
+  inf_dbus_files1_emit_file_added (skeleton, inf_view_describe_file (node, &object));
 }
 
 /* No transfer has id 0, so invalid text is reported as not found. */
@@ -105,6 +110,15 @@ watch_uploads (InfNode *node, InfDBusFiles1 *skeleton)
 }
 
 static void
+watch_owner_files (const InfStorage *storage)
+{
+  g_autoptr (GPtrArray) files = inf_owner_files_list (storage->owner_files);
+
+  for (guint i = 0; i < files->len; i++)
+    inf_store_watch (storage->store, &((const InfOwnerFile *)files->pdata[i])->id);
+}
+
+static void
 stop_watching (gpointer store)
 {
   inf_store_set_changed (store, NULL, NULL);
@@ -125,6 +139,7 @@ inf_bus_files_new (InfNode *node)
   g_signal_connect_object (node, "file-added", G_CALLBACK (on_arrived), skeleton, 0);
   g_signal_connect_object (node, "state-changed", G_CALLBACK (watch_uploads), skeleton, 0);
   watch_uploads (node, skeleton);
+  watch_owner_files (inf_node_get_storage (node));
   inf_store_set_changed (store, on_store_changed, skeleton);
   g_object_set_data_full (G_OBJECT (skeleton), "store", inf_store_ref (store), stop_watching);
   return G_DBUS_INTERFACE_SKELETON (skeleton);

@@ -2,6 +2,7 @@
 #include "common/inf-tree.h"
 #include "discovery/files/inf-file-messages.h"
 #include "discovery/files/inf-owner-files.h"
+#include "discovery/files/inf-store-watch.h"
 #include "discovery/files/inf-store-pins.h"
 
 #include <glib/gstdio.h>
@@ -310,7 +311,10 @@ test_store_reports_changes (Fixture *f, gconstpointer data)
   g_autoptr (GString) events = g_string_new (NULL);
 
   inf_store_set_changed (f->store, note, events);
+  InfObjectId unwatched = store_text (f, "of a job");
+  inf_store_unpin (f->store, &unwatched);
   InfObjectId id = store_text (f, "abc");
+  inf_store_watch (f->store, &id);
   store_text (f, "abc");
   g_autoptr (GArray) objects = inf_store_list (f->store);
   g_assert_cmpuint (objects->len, ==, 1);
@@ -321,7 +325,7 @@ test_store_reports_changes (Fixture *f, gconstpointer data)
   g_assert_cmpstr (events->str, ==, "");
   while (g_main_context_iteration (NULL, FALSE))
     ;
-  g_assert_cmpstr (events->str, ==, "+-");
+  g_assert_cmpstr (events->str, ==, "-");
 }
 
 #define ADD(name, func) g_test_add ("/owner-files/" name, Fixture, NULL, set_up, func, tear_down)
