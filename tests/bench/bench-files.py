@@ -283,9 +283,7 @@ def measure_deaths(build_dir, _):
         yield rows.Row("node killed: time until its file leaves the search results", "s", await_search(second, False), None, None, "<= 5")
 
 
-def ensure_references(may_install):
-    openssh.ensure(may_install)
-    packages = ["rsync", "iperf3", "python3-libtorrent"]
+def ensure_packages(packages, may_install):
     if subprocess.run(["dpkg", "--status", *packages], capture_output=True, check=False).returncode == 0:
         return
     if not may_install:
@@ -307,8 +305,11 @@ def main():
     parser.add_argument("--install", action="store_true", help="install the reference programs if missing")
     parser.add_argument("--only", choices=parts, help="run only this part")
     options = parser.parse_args()
-    if options.only in (None, "pair", "swarm", "get", "small-files"):
-        ensure_references(options.install)
+    if options.only in (None, "pair", "swarm", "get"):
+        openssh.ensure(options.install)
+        ensure_packages(["iperf3", "python3-libtorrent"], options.install)
+    if options.only in (None, "pair", "get", "small-files"):
+        ensure_packages(["rsync"], options.install)
     table = [row for name, measure in parts.items() if options.only in (None, name)
              for row in measure(os.path.abspath(options.build_dir), options.rounds)]
     return rows.finish(table, options.json)

@@ -16,9 +16,10 @@ import rows
 N_FOLDERS, FILES_PER_FOLDER, FILE_BYTES = 100, 200, 2000
 N_FILES = N_FOLDERS * FILES_PER_FOLDER
 READ = f"test $(find data -type f -exec cat {{}} + | wc -c) = {N_FILES * FILE_BYTES}"
+# Random data could start like a script, which an export would withhold.
 WRITE = f"""for folder in $(seq {N_FOLDERS}); do
   mkdir -p data/$folder
-  head -c {FILES_PER_FOLDER * FILE_BYTES} /dev/urandom | split -b {FILE_BYTES} - data/$folder/
+  head -c {FILES_PER_FOLDER * FILE_BYTES} /dev/urandom | tr '#' x | split -b {FILE_BYTES} - data/$folder/
 done"""
 
 
