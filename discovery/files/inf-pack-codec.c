@@ -3,6 +3,7 @@
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
 #include "common/inf-sparse.h"
+#include "discovery/files/inf-store-batch.h"
 
 #include <errno.h>
 #include <unistd.h>
@@ -173,6 +174,14 @@ inf_pack_reader_read (InfPackReader *reader, void *buffer, gsize size_bytes, GEr
 }
 
 static gboolean
+check_hash (const InfObjectId *found, const InfObject *object, GError **error)
+{
+  if (!inf_object_id_equal (found, &object->id))
+    return inf_error_set (error, INF_ERROR_CORRUPT, "checksum mismatch in a downloaded file");
+  return TRUE;
+}
+
+static gboolean
 copy_content (InfPackReader *reader, const InfObject *object, int fd, GError **error)
 {
   const guint64 max_piece_bytes = 4 << 20;
@@ -190,21 +199,11 @@ copy_content (InfPackReader *reader, const InfObject *object, int fd, GError **e
       inf_sha256_update (hash, piece, size_bytes);
     }
   inf_sha256_finish (hash, id.bytes);
-  if (!inf_object_id_equal (&id, &object->id))
-    return inf_error_set (error, INF_ERROR_CORRUPT, "checksum mismatch in a downloaded file");
-  return TRUE;
+  return check_hash (&id, object, error);
 }
 
-/**
- * inf_pack_reader_extract:
- * @object: smaller than %INF_CHUNKED_MIN_BYTES, so that it fits into memory
- * @error: as for inf_pack_reader_read(); #INF_ERROR_TOO_LARGE if the disk is full
- *
- * Verifies that the next content is @object, and stores it.
- */
-gboolean
-inf_pack_reader_extract (InfPackReader *reader, InfStore *store, const InfObject *object,
-                         GError **error)
+static gboolean
+extract_to_file (InfPackReader *reader, InfStore *store, const InfObject *object, GError **error)
 {
   char *path;
   inf_autofd int fd = inf_store_create_temporary (store, &path, error);
@@ -217,6 +216,50 @@ inf_pack_reader_extract (InfPackReader *reader, InfStore *store, const InfObject
     return inf_store_adopt (store, path, &object->id, NULL, error);
   inf_store_discard (store, path);
   return FALSE;
+}
+
+static gboolean
+extract_to_batch (InfPackReader *reader, InfStoreBatch *batch, const InfObject *object,
+                  GError **error)
+{
+  guint8 content[INF_BUNDLE_MAX_OBJECT_BYTES];
+  InfObjectId id;
+
+  if (!inf_pack_reader_read (reader, content, object->size_bytes, error))
+    return FALSE;
+  inf_sha256_of_data (content, object->size_bytes, id.bytes);
+  return check_hash (&id, object, error) && inf_store_batch_add (batch, object, content, error);
+}
+
+/**
+ * inf_pack_reader_extract:
+ * @objects: each smaller than %INF_CHUNKED_MIN_BYTES
+ * @ret_n_extracted: (out) (optional): how many were verified, even after an error
+ * @error: as for inf_pack_reader_read(); #INF_ERROR_TOO_LARGE if the disk is full
+ *
+ * Verifies that the next contents are @objects, and stores them.
+ */
+gboolean
+inf_pack_reader_extract (InfPackReader *reader, InfStore *store, const InfObject *objects,
+                         guint n_objects, guint *ret_n_extracted, GError **error)
+{
+  g_autoptr (InfStoreBatch) batch = inf_store_batch_new (store);
+  guint n_extracted = 0;
+
+  for (; n_extracted < n_objects; n_extracted++)
+    {
+      const InfObject *object = &objects[n_extracted];
+      gboolean is_bundled = n_objects >= INF_STORE_BATCH_MIN_OBJECTS
+                            && object->size_bytes <= INF_BUNDLE_MAX_OBJECT_BYTES;
+      gboolean is_extracted = is_bundled ? extract_to_batch (reader, batch, object, error)
+                                         : extract_to_file (reader, store, object, error);
+
+      if (!is_extracted)
+        break;
+    }
+  if (ret_n_extracted)
+    *ret_n_extracted = n_extracted;
+  return n_extracted == n_objects && inf_store_batch_flush (batch, error);
 }
 
 /* Returns: whether the reader has seen the proper end of the pack */

@@ -29,8 +29,8 @@ InfPackReader *inf_pack_reader_new_for_source (InfPackSource source, gpointer us
 void inf_pack_reader_free (InfPackReader *reader);
 gboolean inf_pack_reader_read (InfPackReader *reader, void *buffer, gsize size_bytes,
                                GError **error);
-gboolean inf_pack_reader_extract (InfPackReader *reader, InfStore *store, const InfObject *object,
-                                  GError **error);
+gboolean inf_pack_reader_extract (InfPackReader *reader, InfStore *store, const InfObject *objects,
+                                  guint n_objects, guint *ret_n_extracted, GError **error);
 gboolean inf_pack_reader_has_ended (const InfPackReader *reader);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfPackWriter, inf_pack_writer_free)

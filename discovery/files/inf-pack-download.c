@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 /* A stream is the attempt to get the pack from one source. Its thread reads a pipe that a link
- * channel fills, and stores each object as soon as it is verified. A stream that is slow for a
+ * channel fills, and verifies and stores the objects as they arrive. A stream that is slow for a
  * trial period gets a rival. After the next period, the one that would finish later is stopped. */
 
 #define PIPE_SIZE_BYTES (1024 * 1024)
@@ -143,10 +143,8 @@ extract_in_thread (gpointer data)
   const InfObject *objects = (const InfObject *)stream->objects->data;
 
   stream->reader = inf_pack_reader_new_for_source (receive_bytes, stream, stream->copy);
-  while (stream->n_stored < stream->objects->len
-         && inf_pack_reader_extract (stream->reader, stream->store, &objects[stream->n_stored],
-                                     &stream->error))
-    stream->n_stored++;
+  inf_pack_reader_extract (stream->reader, stream->store, objects, stream->objects->len,
+                           &stream->n_stored, &stream->error);
   inf_pack_reader_free (stream->reader);
   g_idle_add_full (G_PRIORITY_DEFAULT, end_stream, stream, NULL);
 }

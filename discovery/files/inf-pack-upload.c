@@ -101,9 +101,12 @@ check_all (InfPackUpload *self)
 {
   for (guint i = 0; i < self->ids->len; i++)
     {
+      const InfObjectId *id = &g_array_index (self->ids, InfObjectId, i);
       guint64 size_bytes;
-      int fd = inf_store_open_object (self->store, &g_array_index (self->ids, InfObjectId, i),
-                                      &size_bytes, NULL);
+
+      if (inf_store_is_untouched (self->store, id))
+        continue;
+      int fd = inf_store_open_object (self->store, id, &size_bytes, NULL);
       if (fd >= 0)
         close (fd);
     }

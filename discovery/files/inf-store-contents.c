@@ -28,17 +28,21 @@
 gboolean
 inf_store_stat (InfStore *store, const InfObjectId *id, InfStoreObject *ret_object)
 {
-  g_autofree char *path = inf_store_get_path (store, id);
+  g_autofree char *path = inf_store_build_path (store->dir, id);
   InfObjectState state = inf_store_get_state (store, id);
   struct stat info;
 
-  if (state.visibility == INF_OBJECT_HIDDEN || stat (path, &info) != 0
-      || !inf_store_is_current (path, &info))
+  if (state.visibility == INF_OBJECT_HIDDEN)
     return FALSE;
+  if (!inf_bundles_find (store->bundles, id, &ret_object->size_bytes, &ret_object->added_unix_us))
+    {
+      if (stat (path, &info) != 0 || !inf_store_is_current (path, &info))
+        return FALSE;
+      ret_object->size_bytes = (guint64)info.st_size;
+      ret_object->added_unix_us
+          = (gint64)info.st_mtim.tv_sec * G_USEC_PER_SEC + info.st_mtim.tv_nsec / 1000;
+    }
   ret_object->id = *id;
-  ret_object->size_bytes = (guint64)info.st_size;
-  ret_object->added_unix_us
-      = (gint64)info.st_mtim.tv_sec * G_USEC_PER_SEC + info.st_mtim.tv_nsec / 1000;
   ret_object->n_pins = state.n_pins;
   return TRUE;
 }
@@ -50,6 +54,7 @@ inf_store_list_ids (InfStore *store)
 {
   GArray *ids = g_array_new (FALSE, FALSE, sizeof (InfObjectId));
 
+  inf_bundles_list (store->bundles, ids);
   for (guint first = 0; first <= G_MAXUINT8; first++)
     {
       g_autofree char *path = g_strdup_printf ("%s/%02x", store->dir, first);
@@ -61,7 +66,9 @@ inf_store_list_ids (InfStore *store)
           g_autofree char *hex = g_strdup_printf ("%02x%s", first, rest);
           InfObjectId id;
 
-          if (strlen (hex) == HEX_LENGTH && inf_sha256_from_hex (hex, id.bytes))
+          if (strlen (hex) != HEX_LENGTH || !inf_sha256_from_hex (hex, id.bytes))
+            continue;
+          if (!inf_bundles_find (store->bundles, &id, NULL, NULL))
             g_array_append_val (ids, id);
         }
     }
@@ -208,8 +215,8 @@ inf_store_end_sending (InfStore *store, const InfObjectId *id)
   g_cond_broadcast (&store->sent);
 }
 
-static gboolean
-has_one_user_locked (InfStore *store, const InfObjectId *id)
+gboolean
+inf_store_has_one_user_locked (InfStore *store, const InfObjectId *id)
 {
   InfObjectState state = inf_store_get_state_locked (store, id);
 
@@ -241,14 +248,15 @@ gboolean
 inf_store_move_out (InfStore *store, const InfObjectId *id, const char *path, gint64 timeout_us)
 {
   gint64 deadline_us = g_get_monotonic_time () + timeout_us;
-  g_autofree char *stored = inf_store_get_path (store, id);
+  g_autofree char *stored = inf_store_build_path (store->dir, id);
   g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&store->lock);
 
   while (g_ptr_array_find_with_equal_func (store->sending, id, inf_object_id_equal, NULL))
-    if (!has_one_user_locked (store, id)
+    if (!inf_store_has_one_user_locked (store, id)
         || !g_cond_wait_until (&store->sent, &store->lock, deadline_us))
       return FALSE;
-  if (!has_one_user_locked (store, id) || !inf_store_get_state_locked (store, id).is_verified)
+  if (!inf_store_has_one_user_locked (store, id)
+      || !inf_store_get_state_locked (store, id).is_verified)
     return FALSE;
   if (!is_own_single_file (stored))
     return FALSE;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "discovery/files/inf-bundles.h"
 #include "discovery/files/inf-store.h"
 
 #include <sys/stat.h>
@@ -27,6 +28,7 @@ struct _InfStore
   gatomicrefcount ref_count;
   char *dir;
   char *tmp_dir;
+  InfBundles *bundles;
   InfStore *backup; /* nullable; has a copy of each synced object */
   gint next_tmp;
   GMutex lock;
@@ -49,7 +51,11 @@ InfObjectState inf_store_get_state_locked (InfStore *store, const InfObjectId *i
 char *inf_store_release_locked (InfStore *store, const InfObjectId *id);
 void inf_store_delete_detached (char *path);
 void inf_store_notify (InfStore *store, const InfObjectId *id, gboolean is_present);
+void inf_store_reveal (InfStore *store, const InfObjectId *id);
+gboolean inf_store_write_object (InfStore *store, const InfObjectId *id, const void *data,
+                                 gsize size_bytes, GError **error);
 void inf_store_unpin_and_forget (InfStore *store, const InfObjectId *id);
 
 /* inf-store-contents.c */
 GArray *inf_store_list_ids (InfStore *store);
+gboolean inf_store_has_one_user_locked (InfStore *store, const InfObjectId *id);

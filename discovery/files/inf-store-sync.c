@@ -12,7 +12,7 @@
 static gboolean
 needs_copy (InfStore *from, InfStore *to, const InfObjectId *id)
 {
-  g_autofree char *path = inf_store_get_path (from, id);
+  g_autofree char *path = inf_store_build_path (from->dir, id);
 
   return !inf_store_owns (to, id) && !g_file_test (path, G_FILE_TEST_IS_SYMLINK);
 }
@@ -21,10 +21,11 @@ needs_copy (InfStore *from, InfStore *to, const InfObjectId *id)
 static gboolean
 copy_object (InfStore *from, InfStore *to, const InfObjectId *id, GError **error)
 {
-  g_autofree char *path = inf_store_get_path (from, id);
+  guint64 size_bytes;
+  inf_autofd int fd = inf_store_open_unchecked (from, id, &size_bytes, error);
   InfObjectId copied;
 
-  if (!inf_store_add_file (to, path, NULL, &copied, NULL, error))
+  if (fd < 0 || !inf_store_add_fd (to, fd, NULL, &copied, NULL, error))
     return FALSE;
   inf_store_unpin_and_forget (to, &copied);
   return TRUE;
@@ -71,14 +72,17 @@ back_up (InfStore *store, const InfObjectId *id, GError **error)
 gboolean
 inf_store_sync (InfStore *store, const InfObjectId *id, GError **error)
 {
-  g_autofree char *path = inf_store_get_path (store, id);
+  g_autofree char *path = inf_store_build_path (store->dir, id);
   g_autofree char *dir = g_path_get_dirname (path);
   struct stat info;
 
-  if (stat (path, &info) != 0)
+  gboolean is_bundled = stat (path, &info) != 0;
+  if (is_bundled && !inf_bundles_find (store->bundles, id, NULL, NULL))
     return inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);
   if (!back_up (store, id, error))
     return FALSE;
+  if (is_bundled)
+    return inf_bundles_sync (store->bundles, id, error);
   /* Jobs in a series sync the same software manifest, so the last synced file is skipped. */
   g_autofree char *version
       = g_strdup_printf ("%s %ju %jd.%ld", path + strlen (store->dir), (uintmax_t)info.st_ino,

@@ -5,6 +5,7 @@
 #include "common/inf-sparse.h"
 #include "common/inf-thread-pool.h"
 #include "discovery/files/inf-chunk-list.h"
+#include "discovery/files/inf-store-batch.h"
 #include "discovery/files/inf-store-watch.h"
 
 #include <errno.h>
@@ -15,6 +16,7 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/ioctl.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/syscall.h>
@@ -34,6 +36,9 @@
  * After a power failure, a file's content may not match its name. The objects of jobs and
  * leases, which do not survive a restart, are therefore deleted at startup. The owner's files
  * are synced before they are listed. All objects are verified before their first use in each run.
+ *
+ * Small objects that arrive in large numbers share their files; see inf-bundles.c. If an object
+ * also has a file of its own, that one is used.
  *
  * A large object has its list of chunk hashes in a file next to it.
  *
@@ -161,6 +166,7 @@ InfStore *
 inf_store_new (const char *dir, GError **error)
 {
   g_autofree char *tmp_dir = g_build_filename (dir, "tmp", NULL);
+  g_autofree char *bundles_dir = g_build_filename (dir, "bundles", NULL);
 
   if (g_mkdir_with_parents (tmp_dir, 0700) != 0)
     {
@@ -171,6 +177,7 @@ inf_store_new (const char *dir, GError **error)
   g_atomic_ref_count_init (&store->ref_count);
   store->dir = g_strdup (dir);
   store->tmp_dir = g_steal_pointer (&tmp_dir);
+  store->bundles = inf_bundles_new (bundles_dir);
   g_mutex_init (&store->lock);
   store->states = g_hash_table_new_full (inf_object_id_hash, inf_object_id_equal, g_free, NULL);
   store->grants = g_ptr_array_new ();
@@ -195,6 +202,7 @@ inf_store_unref (InfStore *store)
   /* Each set of pins and each upload holds a reference. */
   g_assert (store->grants->len == 0 && store->sending->len == 0);
   inf_store_unref (store->backup);
+  inf_bundles_free (store->bundles);
   g_hash_table_unref (store->states);
   g_ptr_array_unref (store->grants);
   g_ptr_array_unref (store->sending);
@@ -221,10 +229,10 @@ inf_store_build_path (const char *dir, const InfObjectId *id)
   return g_strconcat (dir, subdir, hex + 2, NULL);
 }
 
-char *
-inf_store_get_path (InfStore *store, const InfObjectId *id)
+static gboolean
+is_bundled (InfStore *store, const InfObjectId *id)
 {
-  return inf_store_build_path (store->dir, id);
+  return inf_bundles_find (store->bundles, id, NULL, NULL);
 }
 
 InfObjectState
@@ -358,7 +366,7 @@ inf_store_discard (InfStore *store, char *path)
 static char *
 get_list_path (InfStore *store, const InfObjectId *id)
 {
-  g_autofree char *path = inf_store_get_path (store, id);
+  g_autofree char *path = inf_store_build_path (store->dir, id);
 
   return g_strconcat (path, ".chunks", NULL);
 }
@@ -415,7 +423,7 @@ inf_store_is_current (const char *path, const struct stat *file)
 static void
 mark_verified_locked (InfStore *store, const InfObjectId *id)
 {
-  g_autofree char *path = inf_store_get_path (store, id);
+  g_autofree char *path = inf_store_build_path (store->dir, id);
   struct stat info = { 0 };
 
   stat (path, &info);
@@ -439,18 +447,20 @@ inf_store_is_verified (InfStore *store, const InfObjectId *id, int fd)
 gboolean
 inf_store_is_untouched (InfStore *store, const InfObjectId *id)
 {
-  g_autofree char *path = inf_store_get_path (store, id);
+  g_autofree char *path = inf_store_build_path (store->dir, id);
   InfObjectState state = inf_store_get_state (store, id);
   struct stat info;
 
-  return state.is_verified && stat (path, &info) == 0 && is_same_time (&state.ctime, &info.st_ctim);
+  if (stat (path, &info) != 0)
+    return inf_bundles_is_verified (store->bundles, id);
+  return state.is_verified && is_same_time (&state.ctime, &info.st_ctim);
 }
 
 /* Keeps inf_store_is_untouched() true after the caller has removed a hard link to the object. */
 void
 inf_store_note_unlinked (InfStore *store, const InfObjectId *id)
 {
-  g_autofree char *path = inf_store_get_path (store, id);
+  g_autofree char *path = inf_store_build_path (store->dir, id);
   g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&store->lock);
   InfObjectState *state = g_hash_table_lookup (store->states, id);
   struct stat info;
@@ -485,17 +495,40 @@ rename_to_object (const char *path, const char *to)
   return g_rename (path, to) == 0;
 }
 
+static void
+list_locked (InfStore *store, InfObjectState *state)
+{
+  state->visibility = INF_OBJECT_LISTED;
+  if (state->is_watched)
+    inf_store_notify (store, &state->id, TRUE);
+}
+
+/* Lists an object that a bundle has just received, or has had while it was hidden. */
+void
+inf_store_reveal (InfStore *store, const InfObjectId *id)
+{
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&store->lock);
+
+  list_locked (store, ensure_state_locked (store, id));
+}
+
 /* @ret_existed: (out): whether the store had the object already */
 static gboolean
 adopt_locked (InfStore *store, const char *path, const InfObjectId *id, gboolean is_for_cache,
               gboolean *ret_existed, GError **error)
 {
-  g_autofree char *to = inf_store_get_path (store, id);
+  g_autofree char *to = inf_store_build_path (store->dir, id);
   InfObjectState *state = ensure_state_locked (store, id);
   struct stat info;
   gboolean exists = stat (to, &info) == 0 && inf_store_is_current (to, &info);
+  gboolean is_kept = exists && is_better_copy (state, &info, path);
 
-  if (!exists || !is_better_copy (state, &info, path))
+  if (!exists && is_bundled (store, id))
+    {
+      exists = TRUE;
+      is_kept = g_file_test (path, G_FILE_TEST_IS_SYMLINK);
+    }
+  if (!is_kept)
     {
       if (!rename_to_object (path, to))
         return inf_error_set_errno (error, INF_ERROR_FAILED, "%s", to);
@@ -508,11 +541,7 @@ adopt_locked (InfStore *store, const char *path, const InfObjectId *id, gboolean
         state->visibility = INF_OBJECT_HIDDEN;
     }
   else if (!exists || state->visibility != INF_OBJECT_LISTED)
-    {
-      state->visibility = INF_OBJECT_LISTED;
-      if (state->is_watched)
-        inf_store_notify (store, id, TRUE);
-    }
+    list_locked (store, state);
   *ret_existed = exists;
   return TRUE;
 }
@@ -549,6 +578,49 @@ inf_store_adopt (InfStore *store, char *path, const InfObjectId *id, GBytes *lis
     return FALSE;
   write_list (store, id, list);
   return TRUE;
+}
+
+/* Gives a bundled object its own file @path too. That is synced, as the bundle may be. */
+static gboolean
+unbundle (InfStore *store, const InfObjectId *id, const char *path, GError **error)
+{
+  g_autoptr (GBytes) content = inf_bundles_read (store->bundles, id, error);
+  g_autofree char *temporary = NULL;
+
+  if (!content)
+    return FALSE;
+  inf_autofd int fd = inf_store_create_temporary (store, &temporary, error);
+  if (fd < 0)
+    return FALSE;
+  gboolean is_written
+      = inf_fd_write_all (fd, g_bytes_get_data (content, NULL), g_bytes_get_size (content))
+        && fsync (fd) == 0;
+
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&store->lock);
+  if (!is_written || !is_bundled (store, id) || !rename_to_object (temporary, path))
+    {
+      inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);
+      g_unlink (temporary);
+      return FALSE;
+    }
+  mark_verified_locked (store, id);
+  return TRUE;
+}
+
+/* Blocks to give a bundled object its own file, so prefer inf_store_open_object().
+ *
+ * Returns: (transfer full): the path of the object's file, whether or not it exists */
+char *
+inf_store_get_path (InfStore *store, const InfObjectId *id)
+{
+  char *path = inf_store_build_path (store->dir, id);
+  g_autoptr (GError) error = NULL;
+
+  if (!is_bundled (store, id) || g_file_test (path, G_FILE_TEST_EXISTS))
+    return path;
+  if (!unbundle (store, id, path, &error))
+    g_message ("cannot extract a stored file: %s", error->message);
+  return path;
 }
 
 /* Like inf_store_adopt(), but the object is cached, and hidden if it is new. */
@@ -642,18 +714,22 @@ hide_locked (InfStore *store, const InfObjectId *id, gboolean existed)
 
 /* Moves an object to a temporary path and returns the path, or %NULL if the object is missing.
  * Renaming is fast, whereas deleting a large file can take seconds, so that is left to
- * inf_store_delete_detached(). */
+ * inf_store_delete_detached().
+ * @keeps_bundled: whether a copy in a bundle takes the place of the object's own file */
 static char *
-detach_locked (InfStore *store, const InfObjectId *id)
+detach_locked (InfStore *store, const InfObjectId *id, gboolean keeps_bundled)
 {
-  g_autofree char *path = inf_store_get_path (store, id);
+  g_autofree char *path = inf_store_build_path (store->dir, id);
   g_autofree char *detached = make_temporary_path (store);
   g_autofree char *list_path = get_list_path (store, id);
 
   ensure_state_locked (store, id)->is_verified = FALSE;
   g_unlink (list_path);
   gboolean existed = g_rename (path, detached) == 0;
-  hide_locked (store, id, existed);
+  gboolean was_bundled
+      = keeps_bundled ? is_bundled (store, id) : inf_bundles_remove (store->bundles, id);
+  if (!was_bundled || !keeps_bundled)
+    hide_locked (store, id, existed || was_bundled);
   return existed ? g_steal_pointer (&detached) : NULL;
 }
 
@@ -672,7 +748,7 @@ inf_store_release_locked (InfStore *store, const InfObjectId *id)
     }
   if (store->backup)
     inf_store_remove_unneeded (store->backup, id, NULL);
-  return detach_locked (store, id);
+  return detach_locked (store, id, FALSE);
 }
 
 static InfThreadPool removers = { .name = "remove", .max_threads = 4 };
@@ -901,9 +977,9 @@ inf_store_add_linked (InfStore *store, int fd, InfCopy *copy, InfObjectId *ret_i
 }
 
 static gboolean
-has_intact_copy (InfStore *store, const InfObjectId *id, const char *data, gsize size_bytes)
+has_intact_copy (InfStore *store, const InfObjectId *id, const void *data, gsize size_bytes)
 {
-  g_autofree char *path = inf_store_get_path (store, id);
+  g_autofree char *path = inf_store_build_path (store->dir, id);
   g_autofree char *stored = NULL;
   gsize stored_bytes;
 
@@ -916,9 +992,9 @@ has_intact_copy (InfStore *store, const InfObjectId *id, const char *data, gsize
 }
 
 /* Makes sure that the store has the object @id, whose content is @data. */
-static gboolean
-write_object (InfStore *store, const InfObjectId *id, const char *data, gsize size_bytes,
-              GError **error)
+gboolean
+inf_store_write_object (InfStore *store, const InfObjectId *id, const void *data, gsize size_bytes,
+                        GError **error)
 {
   /* An existing copy may be synced already, which a new one would have to be again. */
   if (has_intact_copy (store, id, data, size_bytes))
@@ -947,7 +1023,7 @@ inf_store_add_bytes (InfStore *store, GBytes *bytes, InfObjectId *ret_id, GError
 
   inf_sha256_of_data (data, size, id.bytes);
   inf_store_pin (store, &id);
-  if (!write_object (store, &id, data, size, error))
+  if (!inf_store_write_object (store, &id, data, size, error))
     {
       inf_store_unpin (store, &id);
       return FALSE;
@@ -992,11 +1068,12 @@ inf_store_add_file (InfStore *store, const char *path, InfCopy *copy, InfObjectI
 gboolean
 inf_store_has (InfStore *store, const InfObjectId *id)
 {
-  g_autofree char *path = inf_store_get_path (store, id);
+  g_autofree char *path = inf_store_build_path (store->dir, id);
   struct stat info;
 
-  return inf_store_get_state (store, id).visibility != INF_OBJECT_HIDDEN && stat (path, &info) == 0
-         && inf_store_is_current (path, &info);
+  if (inf_store_get_state (store, id).visibility == INF_OBJECT_HIDDEN)
+    return FALSE;
+  return is_bundled (store, id) || (stat (path, &info) == 0 && inf_store_is_current (path, &info));
 }
 
 /* Returns: whether the store has its own copy of the object, rather than a symbolic link to a
@@ -1005,22 +1082,28 @@ inf_store_has (InfStore *store, const InfObjectId *id)
 gboolean
 inf_store_owns (InfStore *store, const InfObjectId *id)
 {
-  g_autofree char *path = inf_store_get_path (store, id);
+  g_autofree char *path = inf_store_build_path (store->dir, id);
   struct stat info;
 
-  return inf_store_get_state (store, id).visibility != INF_OBJECT_HIDDEN && lstat (path, &info) == 0
-         && S_ISREG (info.st_mode);
+  if (inf_store_get_state (store, id).visibility == INF_OBJECT_HIDDEN)
+    return FALSE;
+  return lstat (path, &info) == 0 ? S_ISREG (info.st_mode) : is_bundled (store, id);
 }
 
-/* Like inf_store_is_verified(), for the store's own copy of @object, and with one system call. */
+/* Like inf_store_is_verified(), for the store's own copy of @object, and without opening it. */
 gboolean
 inf_store_owns_verified (InfStore *store, const InfObject *object)
 {
-  g_autofree char *path = inf_store_get_path (store, &object->id);
+  g_autofree char *path = inf_store_build_path (store->dir, &object->id);
   InfObjectState state = inf_store_get_state (store, &object->id);
   struct stat info;
 
-  if (!state.is_verified || lstat (path, &info) != 0 || !S_ISREG (info.st_mode))
+  if (!state.is_verified && !inf_store_has_bundled (store, object))
+    return FALSE;
+  if (lstat (path, &info) != 0)
+    return inf_store_has_bundled (store, object)
+           && inf_bundles_is_verified (store->bundles, &object->id);
+  if (!state.is_verified || !S_ISREG (info.st_mode))
     return FALSE;
   return (guint64)info.st_size == object->size_bytes && is_same_time (&state.mtime, &info.st_mtim);
 }
@@ -1054,7 +1137,7 @@ verify (InfStore *store, const InfObjectId *id, int fd, InfCopy *copy, GError **
   if (is_whole)
     mark_verified_locked (store, id);
   else if (!inf_store_get_state_locked (store, id).is_verified)
-    detached = detach_locked (store, id);
+    detached = detach_locked (store, id, TRUE);
   g_mutex_unlock (&store->lock);
   inf_store_delete_detached (detached);
   lseek (fd, 0, SEEK_SET);
@@ -1063,6 +1146,89 @@ verify (InfStore *store, const InfObjectId *id, int fd, InfCopy *copy, GError **
   g_autofree char *hex = inf_sha256_to_hex (id->bytes);
   return inf_error_set (error, INF_ERROR_CORRUPT, "file %.12s… is corrupt on disk and was removed",
                         hex);
+}
+
+/* Returns: (transfer full): the object's own file, or -1 with errno set */
+static int
+open_own_file (InfStore *store, const InfObjectId *id, guint64 *ret_size_bytes)
+{
+  g_autofree char *path = inf_store_build_path (store->dir, id);
+  struct stat info;
+  inf_autofd int fd = open (path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+
+  if (fd < 0)
+    return -1;
+  if (fstat (fd, &info) != 0 || !inf_store_is_current (path, &info))
+    {
+      errno = ENOENT;
+      return -1;
+    }
+  *ret_size_bytes = (guint64)info.st_size;
+  return g_steal_fd (&fd);
+}
+
+/* Returns: (transfer full): a verified copy of a bundled object in memory, or -1 */
+static int
+open_bundled (InfStore *store, const InfObjectId *id, guint64 *ret_size_bytes, GError **error)
+{
+  g_autoptr (GBytes) content = inf_bundles_read (store->bundles, id, error);
+  gsize size_bytes;
+
+  if (!content)
+    return -1;
+  gconstpointer data = g_bytes_get_data (content, &size_bytes);
+  inf_autofd int fd = memfd_create ("object", MFD_CLOEXEC);
+  if (fd < 0 || !inf_fd_pwrite_all (fd, data, size_bytes, 0))
+    {
+      inf_error_set (error, INF_ERROR_FAILED, "%s", g_strerror (errno));
+      return -1;
+    }
+  *ret_size_bytes = size_bytes;
+  return g_steal_fd (&fd);
+}
+
+typedef enum
+{
+  VERIFY_NEVER,
+  VERIFY_ONCE,
+  VERIFY_AGAIN,
+} Verification;
+
+/* @verification: applies to the object's own file. A bundled object is always verified */
+static int
+open_object (InfStore *store, const InfObjectId *id, Verification verification, InfCopy *copy,
+             guint64 *ret_size_bytes, GError **error)
+{
+  g_autoptr (GError) local = NULL;
+  guint64 size_bytes = 0;
+  inf_autofd int fd = open_own_file (store, id, &size_bytes);
+
+  if (fd < 0 && errno != ENOENT)
+    inf_error_set (&local, inf_error_code_for_read (errno), "%s", g_strerror (errno));
+  if (fd >= 0 && verification == VERIFY_AGAIN)
+    inf_store_mark_unverified (store, id);
+  if (fd >= 0 && verification != VERIFY_NEVER && !verify (store, id, fd, copy, &local))
+    {
+      inf_fd_clear (&fd);
+      if (local->code != INF_ERROR_CORRUPT || !is_bundled (store, id))
+        {
+          g_propagate_error (error, g_steal_pointer (&local));
+          return -1;
+        }
+      g_clear_error (&local);
+    }
+  if (fd < 0 && !local)
+    fd = open_bundled (store, id, &size_bytes, &local);
+  if (fd < 0)
+    {
+      g_autofree char *hex = inf_sha256_to_hex (id->bytes);
+
+      g_propagate_prefixed_error (error, g_steal_pointer (&local),
+                                  "cannot open object %.12s…: ", hex);
+      return -1;
+    }
+  *ret_size_bytes = size_bytes;
+  return g_steal_fd (&fd);
 }
 
 /**
@@ -1076,12 +1242,9 @@ gboolean
 inf_store_check (InfStore *store, const InfObjectId *id, InfCopy *copy, GError **error)
 {
   guint64 size_bytes;
-  inf_autofd int fd = inf_store_open_unchecked (store, id, &size_bytes, error);
+  inf_autofd int fd = open_object (store, id, VERIFY_AGAIN, copy, &size_bytes, error);
 
-  if (fd < 0)
-    return FALSE;
-  inf_store_mark_unverified (store, id);
-  return verify (store, id, fd, copy, error);
+  return fd >= 0;
 }
 
 /**
@@ -1132,21 +1295,7 @@ int
 inf_store_open_unchecked (InfStore *store, const InfObjectId *id, guint64 *ret_size_bytes,
                           GError **error)
 {
-  g_autofree char *path = inf_store_get_path (store, id);
-  g_autofree char *hex = inf_sha256_to_hex (id->bytes);
-  struct stat info;
-  inf_autofd int fd = open (path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-
-  if (fd >= 0 && fstat (fd, &info) == 0 && inf_store_is_current (path, &info))
-    {
-      *ret_size_bytes = (guint64)info.st_size;
-      return g_steal_fd (&fd);
-    }
-  if (fd >= 0)
-    errno = ENOENT;
-  g_set_error (error, INF_ERROR, inf_error_code_for_read (errno), "cannot open object %.12s…: %s",
-               hex, errno == ENOENT ? "not in the store" : g_strerror (errno));
-  return -1;
+  return open_object (store, id, VERIFY_NEVER, NULL, ret_size_bytes, error);
 }
 
 /**
@@ -1163,15 +1312,7 @@ int
 inf_store_open_object (InfStore *store, const InfObjectId *id, guint64 *ret_size_bytes,
                        GError **error)
 {
-  guint64 size_bytes;
-  inf_autofd int fd = inf_store_open_unchecked (store, id, &size_bytes, error);
-
-  if (fd >= 0 && verify (store, id, fd, NULL, error))
-    {
-      *ret_size_bytes = size_bytes;
-      return g_steal_fd (&fd);
-    }
-  return -1;
+  return open_object (store, id, VERIFY_ONCE, NULL, ret_size_bytes, error);
 }
 
 /**

@@ -3,6 +3,7 @@
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
 #include "common/inf-tree-writer.h"
+#include "discovery/files/inf-store-batch.h"
 #include "grid/cache/inf-content-file.h"
 #include "grid/cache/inf-file-cache-private.h"
 #include "grid/cache/inf-tree-index.h"
@@ -501,6 +502,8 @@ write_entry (InfCachedInputs *self, int top_fd, const InfTreeEntry *entry, const
   const InfTreeSource source = { fd, copy, .path = is_moved ? spare_path : NULL };
   if (!inf_tree_write (top_fd, INF_TREE_WRITABLE, entry, &source, error))
     return FALSE;
+  if (spare_path)
+    inf_store_drop_bundled (store, &entry->object.id);
   if (self->own && entry->kind != INF_ENTRY_DIRECTORY)
     inf_tree_index_add (self->own->index, top_fd, entry);
   return TRUE;

@@ -436,9 +436,10 @@ place_file (InfCachedSoftware *software, int tree_fd, const InfTreeEntry *file, 
 
   if (!need)
     return inf_tree_write (tree_fd, INF_TREE_READ_ONLY, file, &(InfTreeSource){ -1 }, error);
-  g_autofree char *source = inf_store_get_path (software->cache->store, &file->object.id);
   if (can_link (need->content, file))
     {
+      g_autofree char *source = inf_store_get_path (software->cache->store, &file->object.id);
+
       /* This fails if the object has too many links, if the file system supports none, or if the
        * store has replaced it with a file that has other attributes. */
       if (inf_tree_write (tree_fd, INF_TREE_READ_ONLY, file, &(InfTreeSource){ .path = source },
@@ -447,9 +448,11 @@ place_file (InfCachedSoftware *software, int tree_fd, const InfTreeEntry *file, 
       if (!reserve_copy (software, file, error))
         return FALSE;
     }
-  inf_autofd int fd = open (source, O_RDONLY | O_CLOEXEC);
+  guint64 size_bytes;
+  inf_autofd int fd
+      = inf_store_open_unchecked (software->cache->store, &file->object.id, &size_bytes, error);
   if (fd < 0)
-    return inf_content_file_set_error (error, errno);
+    return FALSE;
   inf_copy_expect (copy, file->object.size_bytes);
   return inf_tree_write (tree_fd, INF_TREE_READ_ONLY, file, &(InfTreeSource){ fd, copy }, error);
 }

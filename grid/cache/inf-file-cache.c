@@ -19,6 +19,7 @@
 #include "common/inf-fd.h"
 #include "common/inf-thread-pool.h"
 #include "common/inf-tree.h"
+#include "discovery/files/inf-store-batch.h"
 #include "grid/cache/inf-content-file.h"
 #include "grid/cache/inf-pack.h"
 
@@ -213,14 +214,17 @@ inf_file_cache_drop_contents (InfFileCache *cache, InfCacheEntry *entry, guint n
   return freed_bytes;
 }
 
-/* Returns: whether the store has its own file for @object, hidden or not */
+/* Returns: whether the store has its own copy of @object, hidden or not */
 static gboolean
 stat_object (InfFileCache *cache, const InfObject *object, struct stat *ret_info)
 {
-  g_autofree char *path = inf_store_get_path (cache->store, &object->id);
+  g_autofree char *path = inf_store_build_path (inf_store_get_dir (cache->store), &object->id);
 
-  return lstat (path, ret_info) == 0 && S_ISREG (ret_info->st_mode)
-         && (guint64)ret_info->st_size == object->size_bytes;
+  if (lstat (path, ret_info) == 0)
+    return S_ISREG (ret_info->st_mode) && (guint64)ret_info->st_size == object->size_bytes;
+  /* No file of a manifest has this mode, so a bundled object is copied instead of linked. */
+  *ret_info = (struct stat){ .st_mode = S_IFREG | 0400, .st_nlink = 1 };
+  return inf_store_has_bundled (cache->store, object);
 }
 
 /* Adds objects that should be in the store already. */
@@ -885,6 +889,7 @@ run_thread (gpointer data)
         if (must_sync)
           inf_file_cache_sync (cache);
         inf_file_cache_trim (cache, cache->limit_bytes);
+        inf_store_compact (cache->store);
         review_due_us = g_get_monotonic_time () + REVIEW_INTERVAL_US;
         g_mutex_lock (&cache->lock);
       }

@@ -198,7 +198,7 @@ open_source (const InfPackFiles *files, guint index, GError **error)
   if (!files->software)
     return inf_store_open_object (files->store, &entry->object.id, &size_bytes, error);
   g_autofree char *source = inf_software_dup_source (files->software, entry);
-  int fd = inf_software_is_saved (files->software, index)
+  int fd = files->software->content_dir || inf_software_is_saved (files->software, index)
                ? inf_store_open_object (files->store, &entry->object.id, &size_bytes, NULL)
                : -1;
   if (fd < 0)
@@ -268,14 +268,19 @@ inf_pack_extract (const InfPackFiles *files, const GArray *indexes, const InfObj
   if (fd < 0)
     return FALSE;
   g_autoptr (InfPackReader) reader = inf_pack_reader_new (fd, copy);
+  if (!files->cached)
+    {
+      g_autofree InfObject *objects = g_new (InfObject, indexes->len);
+
+      for (guint i = 0; i < indexes->len; i++)
+        objects[i] = inf_pack_get_entry (files->tree, indexes, i)->object;
+      return inf_pack_reader_extract (reader, files->store, objects, indexes->len, NULL, error);
+    }
   for (guint i = 0; i < indexes->len; i++)
     {
       guint index = g_array_index (indexes, guint32, i);
 
-      if (files->cached
-              ? !inf_cached_software_add (files->cached, index, read_pack, reader, error)
-              : !inf_pack_reader_extract (reader, files->store,
-                                          &inf_tree_get (files->tree, index)->object, error))
+      if (!inf_cached_software_add (files->cached, index, read_pack, reader, error))
         return FALSE;
     }
   return TRUE;

@@ -7,6 +7,7 @@
 #include "common/inf-symlink.h"
 #include "common/inf-tree-writer.h"
 #include "common/record/inf-message.h"
+#include "discovery/files/inf-store-batch.h"
 #include "grid/host/collect/inf-link-copies.h"
 #include "grid/host/collect/inf-write-modes.h"
 #include "grid/lease/inf-stored-list.h"
@@ -550,6 +551,7 @@ typedef struct
   GHashTable *versions;   /* "INODE CTIME PATH" → InfObject; NULL unless files are copied */
   GHashTable *linked; /* "DEVICE INODE" → InfObject, for the stored files with several names */
   guint64 hashed_bytes;
+  InfStoreBatch *batch; /* NULL if each object needs its own file */
   GPtrArray *postponed; /* of Postponed; NULL while those are being collected */
   gboolean has_dropped; /* some of their files did not fit into the list */
 
@@ -718,6 +720,21 @@ needs_copy (const struct stat *info)
          || info->st_blocks * 512 - info->st_size > info->st_size / 16 + 2 * info->st_blksize;
 }
 
+static gboolean
+add_to_store (Walk *walk, int fd, const struct stat *info, InfObject *object, GError **error)
+{
+  gboolean is_one_of_many = walk->batch && walk->files->files->len >= INF_STORE_BATCH_MIN_OBJECTS;
+
+  /* Copying a small file is faster than linking it, but a link needs no disk space. */
+  if (is_one_of_many && info->st_size <= INF_BUNDLE_MAX_OBJECT_BYTES
+      && inf_store_has_space (walk->store, 0, 2 * INF_BUNDLE_MAX_BYTES, NULL))
+    return inf_store_batch_add_fd (walk->batch, fd, walk->copy, object, error);
+  if (walk->versions || needs_copy (info))
+    return inf_store_add_fd (walk->store, fd, walk->copy, &object->id, &object->size_bytes, error);
+  return inf_store_add_linked (walk->store, fd, walk->copy, &object->id, &object->size_bytes,
+                               error);
+}
+
 /* Sets the object of @file, and adds that to the store unless it is an unchanged input. */
 static gboolean
 store_file (Walk *walk, int fd, InfTreeEntry *file, const struct stat *info, GError **error)
@@ -741,8 +758,7 @@ store_file (Walk *walk, int fd, InfTreeEntry *file, const struct stat *info, GEr
     }
   walk->hashed_bytes += (guint64)info->st_size;
   if (!inf_store_has_space (walk->store, walk->hashed_bytes, 0, error)
-      || !(walk->versions || needs_copy (info) ? inf_store_add_fd : inf_store_add_linked) (
-          walk->store, fd, walk->copy, &object->id, &object->size_bytes, error))
+      || !add_to_store (walk, fd, info, object, error))
     {
       g_prefix_error (error, "%s: ", file->path);
       return FALSE;
@@ -1227,7 +1243,7 @@ store_input (const InfTreeEntry *input, gpointer user_data)
  *   cannot be retrieved, and the paths of removed inputs
  * @error: #INF_ERROR_TOO_LARGE if the files are longer than the disk, or an error from the store
  *
- * Adds the output files to @store without copying them. Blocks while hashing.
+ * Adds the output files to @store, and copies only small ones. Blocks while hashing.
  */
 gboolean
 inf_lease_dir_collect (InfLeaseDir *dir, InfStore *store, InfStorePins *pins, InfCopy *copy,
@@ -1239,9 +1255,12 @@ inf_lease_dir_collect (InfLeaseDir *dir, InfStore *store, InfStorePins *pins, In
   Walk walk = { dir->is_restored ? loaded : dir, store, pins, copy, outputs->files, found, covers };
   g_autoptr (GHashTable) linked = walk.linked
       = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
+  g_autoptr (InfStoreBatch) batch = inf_store_batch_new (store);
 
+  walk.batch = batch;
   walk.prefers_wanted = dir->output_patterns != NULL;
-  if (!walk.dir || !collect_job_folder (&walk, dir->job_path, error))
+  if (!walk.dir || !collect_job_folder (&walk, dir->job_path, error)
+      || !inf_store_batch_flush (batch, error))
     return FALSE;
   report_left_out (&walk);
   list_removed (&walk);

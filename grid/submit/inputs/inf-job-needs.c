@@ -131,8 +131,9 @@ find_content (InfStore *store, const InfObject *object, const InfSoftware *softw
       = software && *path == '/' ? inf_manifest_resolve (software->manifest, path) : NULL;
   if (!entry || entry->kind != INF_ENTRY_FILE)
     return NULL;
-  return inf_software_is_saved (software,
-                                inf_tree_search (software->manifest->entries, entry->path))
+  return software->content_dir
+                 || inf_software_is_saved (
+                     software, inf_tree_search (software->manifest->entries, entry->path))
              ? inf_store_get_path (store, &entry->object.id)
              : inf_software_dup_source (software, entry);
 }

@@ -5,6 +5,7 @@
 #include "common/inf-sparse.h"
 #include "common/record/inf-field-filename.h"
 #include "common/record/inf-message.h"
+#include "discovery/files/inf-store-batch.h"
 #include "grid/cache/inf-pack.h"
 #include "grid/detect/inf-hash-cache.h"
 #include "grid/detect/inf-script-survey.h"
@@ -115,6 +116,7 @@ typedef struct
   GArray *stored;       /* InfObject of each file to cache, or NULL */
   GHashTable **outputs; /* from inf_stored_output_list(), on first use */
   gboolean needs_sync;
+  InfStoreBatch *batch; /* NULL if each object gets its own file */
 } Reader;
 
 static gboolean
@@ -159,11 +161,17 @@ hash_file (Reader *reader, int fd, const struct stat *info, gboolean is_copied, 
 {
   const InfFileVersion version = inf_file_version_from_stat (info);
   gboolean saves_hash = reader->hashes && inf_hash_cache_check_ctime (fd) == INF_CTIME_RELIABLE;
+  gboolean is_hashed;
 
-  if (is_copied ? !inf_store_add_fd (reader->context->store, fd, reader->copy, &object->id,
-                                     &object->size_bytes, error)
-                : !inf_sparse_copy (fd, -1, G_MAXUINT64, reader->copy, object->id.bytes,
-                                    &object->size_bytes, error))
+  if (!is_copied)
+    is_hashed = inf_sparse_copy (fd, -1, G_MAXUINT64, reader->copy, object->id.bytes,
+                                 &object->size_bytes, error);
+  else if (reader->batch && info->st_size <= INF_BUNDLE_MAX_OBJECT_BYTES)
+    is_hashed = inf_store_batch_add_fd (reader->batch, fd, reader->copy, object, error);
+  else
+    is_hashed = inf_store_add_fd (reader->context->store, fd, reader->copy, &object->id,
+                                  &object->size_bytes, error);
+  if (!is_hashed)
     return FALSE;
   if (is_copied)
     inf_store_pins_take (reader->pins, &object->id);
@@ -477,6 +485,9 @@ inf_job_snapshot_take (const InfJobSpec *spec, InfJobFindings *findings, InfInpu
   g_autoptr (GArray) stored = g_array_new (FALSE, FALSE, sizeof (InfObject));
   g_autoptr (GHashTable) outputs = NULL;
   Reader reader = { context, pins, copy, hashes, stored, &outputs };
+  g_autoptr (InfStoreBatch) batch = inf_store_batch_new (context->store);
+  if (scan->files->files->len >= INF_STORE_BATCH_MIN_OBJECTS)
+    reader.batch = batch;
   inf_copy_expect (copy, size_bytes);
   for (guint i = 0; i < scan->files->files->len; i++)
     {
@@ -489,7 +500,9 @@ inf_job_snapshot_take (const InfJobSpec *spec, InfJobFindings *findings, InfInpu
                         is_large ? snapshot->large_files : NULL, file, error))
         return NULL;
     }
-  if (!add_programs (snapshot, scan, &reader, error)
+  /* Programs are examined by their paths, so they need their own files. */
+  reader.batch = NULL;
+  if (!inf_store_batch_flush (batch, error) || !add_programs (snapshot, scan, &reader, error)
       || (reader.needs_sync && !inf_store_pins_sync (pins, error))
       || !inf_copy_advance (copy, 0, error))
     return NULL;

@@ -1,4 +1,4 @@
-foreach path : ['inf-owner-files', 'inf-store', 'swarm/inf-swarm-plan']
+foreach path : ['inf-owner-files', 'inf-store', 'inf-store-batch', 'swarm/inf-swarm-plan']
   name = fs.name(path)
   test(name,
     executable('test-' + name, fs.parent(path) / 'test-' + name + '.c', dependencies: files_dep),

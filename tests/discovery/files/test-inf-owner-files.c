@@ -2,8 +2,8 @@
 #include "common/inf-tree.h"
 #include "discovery/files/inf-file-messages.h"
 #include "discovery/files/inf-owner-files.h"
-#include "discovery/files/inf-store-watch.h"
 #include "discovery/files/inf-store-pins.h"
+#include "discovery/files/inf-store-watch.h"
 
 #include <glib/gstdio.h>
 #include <string.h>
