@@ -8,6 +8,8 @@
 #include <unistd.h>
 
 #define BUFFER_SIZE_BYTES (1 << 20)
+/* A file of one block is not searched for holes. */
+#define BLOCK_BYTES 4096
 
 /**
  * sparse_next:
@@ -27,6 +29,12 @@ sparse_next (int fd, guint64 offset, guint64 *ret_end, gboolean *ret_is_hole)
 
   if (end < 0 || offset >= (guint64)end)
     return FALSE;
+  if (end <= BLOCK_BYTES)
+    {
+      *ret_is_hole = FALSE;
+      *ret_end = (guint64)end;
+      return TRUE;
+    }
   data = lseek (fd, (off_t)offset, SEEK_DATA);
   if (data < 0 && errno == ENXIO)
     data = end;

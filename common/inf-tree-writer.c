@@ -297,6 +297,25 @@ create_in (int parent, const char *name, const char *temporary, InfTreeUse use,
   return TRUE;
 }
 
+/* A rename costs nearly as much as creating a small file, so a result's new file gets its name at
+ * once. If a kill leaves it incomplete, the repeated merge or export replaces it. */
+static gboolean
+create_in_result (int parent, const char *name, const InfTreeEntry *entry,
+                  const InfTreeSource *source, GError **error)
+{
+  static int counter;
+  g_autofree char *temporary = NULL;
+  struct stat info;
+
+  gboolean is_unused = fstatat (parent, name, &info, AT_SYMLINK_NOFOLLOW) != 0 && errno == ENOENT;
+  if (!is_unused || !source || source->appears_complete)
+    temporary = g_strdup_printf (".infinity-%d-%d", (int)getpid (), g_atomic_int_add (&counter, 1));
+  if (create_in (parent, name, temporary, INF_TREE_RESULT, entry, source, error))
+    return TRUE;
+  unlinkat (parent, temporary ?: name, 0);
+  return FALSE;
+}
+
 /**
  * inf_tree_write:
  * @source: (nullable): needed for a regular file
@@ -310,20 +329,15 @@ gboolean
 inf_tree_write (int top_fd, InfTreeUse use, const InfTreeEntry *entry, const InfTreeSource *source,
                 GError **error)
 {
-  static int counter;
-  g_autofree char *temporary = NULL;
+  gboolean may_replace = use == INF_TREE_RESULT && entry->kind != INF_ENTRY_DIRECTORY;
   const char *name;
-
-  if (use == INF_TREE_RESULT && entry->kind != INF_ENTRY_DIRECTORY)
-    temporary = g_strdup_printf (".infinity-%d-%d", (int)getpid (), g_atomic_int_add (&counter, 1));
   inf_autofd int parent
       = inf_tree_open_parent (top_fd, entry->path, get_directory_mode (use), &name);
   if (parent < 0)
     fail (error);
-  else if (create_in (parent, name, temporary, use, entry, source, error))
+  else if (may_replace ? create_in_result (parent, name, entry, source, error)
+                       : create_in (parent, name, NULL, use, entry, source, error))
     return TRUE;
-  else if (temporary)
-    unlinkat (parent, temporary, 0);
   g_autofree char *shown = inf_sanitize_line (entry->path, -1, MAX_SHOWN_PATH_BYTES);
   g_prefix_error (error, "cannot write '%s': ", shown);
   return FALSE;

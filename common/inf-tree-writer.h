@@ -30,6 +30,7 @@ typedef enum
  * @verified_ctime_ns: the ctime at which @fd was known to have the right content; 0 if unknown
  * @path: (nullable): a file to use instead of @fd. It is moved into a writable tree. A read-only
  *   tree gets a hard link, so the file must already have the entry's mode and time
+ * @appears_complete: whether even a new file of a result gets its name only once it is written
  *
  * The content of a regular file.
  */
@@ -39,6 +40,7 @@ typedef struct
   InfCopy *copy;
   gint64 verified_ctime_ns;
   const char *path;
+  gboolean appears_complete;
 } InfTreeSource;
 
 gboolean inf_tree_write (int top_fd, InfTreeUse use, const InfTreeEntry *entry,

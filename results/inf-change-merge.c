@@ -11,6 +11,9 @@
 
 /* Chooses the files of a change that fit into the result, and lists the others as missing. */
 
+/* A file up to this size is not opened to count its holes. */
+#define BLOCK_BYTES 4096
+
 typedef InfResultManifestOutput Output;
 
 typedef struct
@@ -152,6 +155,11 @@ check_space (ChangeMerge *self, const InfTree *files, GError **error)
 
       if (file->kind != INF_ENTRY_FILE || (old && inf_result_file_equal (&old->entry, file)))
         continue;
+      if (file->object.size_bytes <= BLOCK_BYTES)
+        {
+          total_bytes += file->object.size_bytes > 0 ? BLOCK_BYTES : 0;
+          continue;
+        }
       inf_autofd int fd = self->job->open_content (&file->object, NULL, self->job->user_data, NULL);
       total_bytes += inf_result_file_count_space (fd);
     }
@@ -175,8 +183,12 @@ set_parent_times (ChangeMerge *self, const InfFileList *outputs)
 static gboolean
 merge_files (ChangeMerge *self, const InfFileList *outputs, GError **error)
 {
-  g_autoptr (GPtrArray) files = inf_result_path_order_links_last (outputs);
+  g_autoptr (GPtrArray) ordered = inf_result_path_order_links_last (outputs);
+  g_autoptr (GPtrArray) files = g_ptr_array_new ();
 
+  for (guint i = 0; i < ordered->len; i++)
+    if (!inf_workflow_file_is_queue (inf_tree_get (ordered, i)->path))
+      g_ptr_array_add (files, ordered->pdata[i]);
   if (!check_space (self, outputs->files, error)
       || !inf_old_attempts_retire_versions (self->draft, self->manifest->outputs, self->change,
                                             error))
@@ -185,13 +197,11 @@ merge_files (ChangeMerge *self, const InfFileList *outputs, GError **error)
     if (!inf_file_merger_remove (self->files, outputs->removed->pdata[i], error))
       return FALSE;
   merge_missing (self, outputs);
+  if (self->manifest->outputs->len + files->len <= INF_RESULT_MANIFEST_MAX_OUTPUTS)
+    inf_file_merger_copy_ahead (self->files, files);
   for (guint i = 0; i < files->len; i++)
-    {
-      const InfTreeEntry *file = files->pdata[i];
-
-      if (!inf_workflow_file_is_queue (file->path) && !add_or_leave_out (self, file, error))
-        return FALSE;
-    }
+    if (!add_or_leave_out (self, files->pdata[i], error))
+      return FALSE;
   set_parent_times (self, outputs);
   return TRUE;
 }

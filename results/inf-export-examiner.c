@@ -21,7 +21,16 @@ struct _InfExportExaminer
   const InfDestination *destination;
   GPtrArray *search_path;       /* the folders in PATH, relative to the destination */
   InfCacheStamps *cache_stamps; /* NULL if the destination is not open */
+  GHashTable *parents;          /* the path of an output's parent → its ParentKind */
 };
+
+typedef enum
+{
+  PARENT_UNKNOWN,
+  PARENT_MISSING,
+  PARENT_ORDINARY,
+  PARENT_ENVIRONMENT,
+} ParentKind;
 
 /* Adds the folders that @tool puts into PATH, if the destination shows that the tool is used. */
 static void
@@ -99,6 +108,7 @@ inf_export_examiner_new (InfExportSession *session, const InfDestination *destin
   self->session = session;
   self->destination = destination;
   self->search_path = g_ptr_array_new_with_free_func (g_free);
+  self->parents = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   if (!destination->real_directory)
     return self;
   list_search_path (self);
@@ -113,6 +123,7 @@ void
 inf_export_examiner_free (InfExportExaminer *self)
 {
   g_ptr_array_unref (self->search_path);
+  g_hash_table_unref (self->parents);
   g_clear_pointer (&self->cache_stamps, inf_cache_stamps_free);
   g_free (self);
 }
@@ -192,6 +203,23 @@ get_environment (const char *folder)
   return strchr (folder, '/') ? g_path_get_dirname (folder) : g_strdup (folder);
 }
 
+/* Examines @folder only once, because it may get thousands of outputs. */
+static ParentKind
+classify_parent (InfExportExaminer *self, const char *folder)
+{
+  ParentKind kind = GPOINTER_TO_UINT (g_hash_table_lookup (self->parents, folder));
+  struct stat info;
+
+  if (kind != PARENT_UNKNOWN)
+    return kind;
+  if (!inf_tree_stat (self->destination->fd, folder, &info) || !S_ISDIR (info.st_mode))
+    kind = PARENT_MISSING;
+  else
+    kind = is_environment_folder (self, folder) ? PARENT_ENVIRONMENT : PARENT_ORDINARY;
+  g_hash_table_insert (self->parents, g_strdup (folder), GUINT_TO_POINTER (kind));
+  return kind;
+}
+
 /* Sets `unsent_folder` and `is_in_environment` from the parents of @item that exist. */
 static void
 examine_parents (InfExportExaminer *self, InfExportItem *item)
@@ -203,11 +231,11 @@ examine_parents (InfExportExaminer *self, InfExportItem *item)
   for (const char *slash = strchr (path, '/'); slash; slash = strchr (slash + 1, '/'))
     {
       g_autofree char *folder = g_strndup (path, (gsize)(slash - path));
-      struct stat info;
+      ParentKind kind = classify_parent (self, folder);
 
-      if (!inf_tree_stat (self->destination->fd, folder, &info) || !S_ISDIR (info.st_mode))
+      if (kind == PARENT_MISSING)
         break;
-      if (is_environment_folder (self, folder))
+      if (kind == PARENT_ENVIRONMENT)
         {
           facts->is_in_environment = TRUE;
           if (!unsent)

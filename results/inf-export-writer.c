@@ -3,6 +3,7 @@
 #include "common/inf-db.h"
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
+#include "common/inf-parallel.h"
 #include "results/inf-export-lock.h"
 #include "results/inf-result-backup.h"
 #include "results/inf-result-file.h"
@@ -30,6 +31,16 @@ struct _InfExportWriter
   int staging_fd;              /* -1 except during inf_export_writer_write_files() */
   GHashTable *new_directories; /* the set of the parents that did not exist before the export */
 };
+
+/* A step that several threads take for some items. They must not change the report. */
+typedef struct
+{
+  InfExportWriter *writer;
+  GPtrArray *items;
+  GError **failures; /* (nullable): for each item, an error that affects no other */
+  InfTree *backups;  /* (nullable) */
+  GMutex lock;       /* guards @backups */
+} Step;
 
 static void
 remove_staging (InfExportWriter *self)
@@ -124,6 +135,33 @@ stage (InfExportWriter *self, const InfExportItem *item, GError **error)
   return TRUE;
 }
 
+/* Calls @func for all @items, and then fails those for which it has noted a failure. */
+static gboolean
+take_step (InfExportWriter *self, GPtrArray *items, InfParallelFunc func, GError **error)
+{
+  g_autofree GError **failures = g_new0 (GError *, items->len);
+  Step step = { .writer = self, .items = items, .failures = failures };
+  gboolean is_taken = inf_parallel_for (items->len, func, &step, error);
+
+  for (guint i = 0; i < items->len; i++)
+    if (failures[i])
+      fail (self, items->pdata[i], failures[i]);
+  return is_taken;
+}
+
+static gboolean
+stage_item (guint index, gpointer data, GError **error)
+{
+  const Step *step = data;
+  const InfExportItem *item = step->items->pdata[index];
+
+  if (item->facts.kind != INF_ENTRY_LINK)
+    return stage (step->writer, item, error);
+  /* Some file systems have no links, or only short ones. */
+  stage (step->writer, item, &step->failures[index]);
+  return TRUE;
+}
+
 /* Returns whether the local file of @item, which has @content, is not just the output of a job. */
 static gboolean
 is_original (InfExportWriter *self, const InfExportItem *item, const InfObject *content)
@@ -183,27 +221,40 @@ back_up (InfExportWriter *self, InfExportItem *item, InfCopy *copy, InfTree *uns
   return inf_result_backup_save (result_fd, &old, is_users, fd, copy, unsynced, error);
 }
 
+static gboolean
+back_up_item (guint index, gpointer data, GError **error)
+{
+  Step *step = data;
+  InfExportWriter *self = step->writer;
+  InfExportItem *item = step->items->pdata[index];
+  g_autoptr (GError) local = NULL;
+
+  if (item->decision.note != INF_EXPORT_REPLACED)
+    return TRUE;
+  g_autoptr (InfTree) saved = inf_tree_new ();
+  gboolean is_saved = back_up (self, item, self->session->request.copy, saved, &local);
+  /* If another export was faster, update_decision() makes a new backup. */
+  if (!is_saved && !has_changed (self, item))
+    {
+      g_propagate_prefixed_error (error, g_steal_pointer (&local), "cannot save an old version: ");
+      return FALSE;
+    }
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&step->lock);
+  g_ptr_array_extend_and_steal (step->backups, g_steal_pointer (&saved));
+  return TRUE;
+}
+
 /* Saves the old versions of all @items, before the destination is locked. */
 static gboolean
 back_up_all (InfExportWriter *self, GPtrArray *items, GError **error)
 {
   g_autoptr (InfTree) backups = inf_tree_new ();
+  Step step = { .writer = self, .items = items, .backups = backups };
 
-  for (guint i = 0; i < items->len; i++)
-    {
-      InfExportItem *item = items->pdata[i];
-      g_autoptr (GError) local = NULL;
-
-      if (item->decision.note != INF_EXPORT_REPLACED)
-        continue;
-      gboolean is_saved = back_up (self, item, self->session->request.copy, backups, &local);
-      /* If another export was faster, update_decision() makes a new backup. */
-      if (is_saved || has_changed (self, item))
-        continue;
-      g_propagate_prefixed_error (error, g_steal_pointer (&local), "cannot save an old version: ");
-      return FALSE;
-    }
-  return inf_result_file_sync (self->session->result_fd, backups, error);
+  g_mutex_init (&step.lock);
+  gboolean are_saved = inf_parallel_for (items->len, back_up_item, &step, error);
+  g_mutex_clear (&step.lock);
+  return are_saved && inf_result_file_sync (self->session->result_fd, backups, error);
 }
 
 /* Decides about @item while the destination is locked, and saves any version that it replaces. */
@@ -629,6 +680,35 @@ deliver (InfExportWriter *self, InfExportItem *item)
     fail (self, item, error);
 }
 
+static gboolean
+put_file (guint index, gpointer data, GError **error)
+{
+  const Step *step = data;
+
+  put_in_place (step->writer, step->items->pdata[index], &step->failures[index]);
+  return TRUE;
+}
+
+/* Regular files that are only renamed to their own paths don't depend on each other. */
+static void
+deliver_all (InfExportWriter *self, GPtrArray *items)
+{
+  g_autoptr (GPtrArray) renamed = g_ptr_array_new ();
+  g_autoptr (GPtrArray) others = g_ptr_array_new ();
+
+  for (guint i = 0; i < items->len; i++)
+    {
+      InfExportItem *item = items->pdata[i];
+      gboolean is_renamed
+          = item->decision.action == INF_EXPORT_ACTION_WRITE && !item->decision.is_in_place;
+
+      g_ptr_array_add (is_renamed && item->facts.kind == INF_ENTRY_FILE ? renamed : others, item);
+    }
+  take_step (self, renamed, put_file, NULL);
+  for (guint i = 0; i < others->len; i++)
+    deliver (self, others->pdata[i]);
+}
+
 /* Moves the staged @items into the destination, which the caller has locked. */
 static gboolean
 commit (InfExportWriter *self, GPtrArray *items, GError **error)
@@ -651,8 +731,7 @@ commit (InfExportWriter *self, GPtrArray *items, GError **error)
     }
   if (!record_delivery (self, items, error) || !inf_append_journal_save (session->journal, error))
     return FALSE;
-  for (guint i = 0; i < items->len; i++)
-    deliver (self, items->pdata[i]);
+  deliver_all (self, items);
 
   /* A change must reach the disk before a journal records it as done. The append journal records
    * only the files with appended lines, but the merge journal records every output. */
@@ -674,21 +753,8 @@ stage_and_commit (InfExportWriter *self, GPtrArray *items, GError **error)
 {
   int to_fd = self->destination->fd;
 
-  for (guint i = 0; i < items->len; i++)
-    {
-      InfExportItem *item = items->pdata[i];
-      GError *local = NULL;
-
-      if (stage (self, item, &local))
-        continue;
-      if (item->facts.kind != INF_ENTRY_LINK)
-        {
-          g_propagate_error (error, local);
-          return FALSE;
-        }
-      /* Some file systems have no links, or only short ones. */
-      fail (self, item, local);
-    }
+  if (!take_step (self, items, stage_item, error))
+    return FALSE;
   if (!inf_result_file_sync (self->staging_fd, items, error) || !back_up_all (self, items, error))
     return FALSE;
 

@@ -2,7 +2,9 @@
 
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
+#include "common/inf-parallel.h"
 #include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-job-name.h"
 #include "results/inf-export-session.h"
 #include "results/inf-old-attempts.h"
 #include "results/inf-result-file.h"
@@ -21,14 +23,24 @@
 
 typedef InfResultManifestOutput Output;
 
+/* A file that inf_file_merger_copy_ahead() has tried to write. */
+typedef struct
+{
+  const InfTreeEntry *file;
+  InfOutputVersion version;
+  gint64 ctime_ns; /* 0 if it is not written */
+} EarlyCopy;
+
 struct _InfFileMerger
 {
   InfResultDraft *draft;
   const InfMergeJob *job;
   InfResultManifest *manifest;
   const InfChange *change;
-  GHashTable *writers; /* job path → the change's InfFileWriters */
-  GHashTable *reread;  /* the set of the local files for which is_reread() was true */
+  GHashTable *writers;  /* job path → the change's InfFileWriters */
+  GHashTable *reread;   /* the set of the local files for which is_reread() was true */
+  GArray *early_copies; /* of EarlyCopy */
+  GHashTable *copied;   /* a file of the change → its successful EarlyCopy */
 };
 
 /* The arguments must outlive the result. */
@@ -43,6 +55,8 @@ inf_file_merger_new (InfResultDraft *draft, const InfMergeJob *job, const InfCha
   self->change = change;
   self->writers = g_hash_table_new (g_str_hash, g_str_equal);
   self->reread = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  self->early_copies = g_array_new (FALSE, FALSE, sizeof (EarlyCopy));
+  self->copied = g_hash_table_new (NULL, NULL);
   for (guint i = 0; i < change->writers->len; i++)
     {
       InfFileWriters *file = change->writers->pdata[i];
@@ -57,6 +71,8 @@ inf_file_merger_free (InfFileMerger *self)
 {
   g_hash_table_unref (self->writers);
   g_hash_table_unref (self->reread);
+  g_hash_table_unref (self->copied);
+  g_array_unref (self->early_copies);
   g_free (self);
 }
 
@@ -249,6 +265,7 @@ typedef struct
   const InfTreeEntry *previous; /* the version at the run's last change, or NULL */
   int fd;                       /* the content of a regular file, or -1 */
   gboolean is_verified;
+  const EarlyCopy *early_copy; /* stands for @fd, or is NULL */
 
   const char *path;       /* where the file belongs in the result */
   Output *old;            /* the output that is there, or NULL; invalid once the file replaces it */
@@ -582,10 +599,19 @@ static Output *
 write_output (InfFileMerger *self, const Addition *addition, const char *path, GError **error)
 {
   const InfFileWriters *writers = g_hash_table_lookup (self->writers, addition->file->path);
-  Output *output
-      = inf_results_write (inf_result_draft_get_fd (self->draft), self->manifest, addition->host,
-                           addition->file, path, addition->fd, addition->is_verified, error);
+  Output *output;
 
+  if (addition->early_copy)
+    {
+      g_assert (g_str_equal (path, addition->file->path));
+      output = inf_result_manifest_add_output (self->manifest, addition->file,
+                                               &addition->host->peer_id);
+      output->verified_ctime_ns = addition->early_copy->ctime_ns;
+    }
+  else
+    output
+        = inf_results_write (inf_result_draft_get_fd (self->draft), self->manifest, addition->host,
+                             addition->file, path, addition->fd, addition->is_verified, error);
   if (output && writers)
     inf_set_string (&output->task, g_strdup (writers->task));
   return output;
@@ -713,6 +739,65 @@ merge_file (InfFileMerger *self, Addition *addition, GError **error)
   g_assert_not_reached ();
 }
 
+/* Returns whether @file will become an output at its own path, whatever else the change has. */
+static gboolean
+is_plainly_new (InfFileMerger *self, const InfTreeEntry *file)
+{
+  g_autofree char *path = inf_result_path_from_job_path (file->path);
+
+  if (file->kind != INF_ENTRY_FILE || inf_tree_lookup (self->change->previous->files, file->path))
+    return FALSE;
+  return g_str_equal (path, file->path) && inf_job_path_is_safe (path)
+         && inf_result_path_is_free (self->manifest, path);
+}
+
+/* After an error, inf_file_merger_add() tries again and reports it. */
+static gboolean
+copy_early (guint index, gpointer data, GError **error)
+{
+  InfFileMerger *self = data;
+  EarlyCopy *copy = &g_array_index (self->early_copies, EarlyCopy, index);
+  const InfTreeEntry *file = copy->file;
+  int dir_fd = inf_result_draft_get_fd (self->draft);
+  gboolean is_verified = FALSE;
+  inf_autofd int fd
+      = self->job->open_content (&file->object, &is_verified, self->job->user_data, NULL);
+  struct stat written;
+
+  if (fd < 0)
+    return TRUE;
+  const InfTreeSource source
+      = { .fd = fd, .verified_ctime_ns = is_verified ? inf_fd_get_ctime_ns (fd) : 0 };
+  copy->version = examine (fd, file, inf_tree_lookup (self->change->inputs->files, file->path));
+  if (inf_tree_write (dir_fd, INF_TREE_RESULT, file, &source, NULL)
+      && inf_tree_stat (dir_fd, file->path, &written))
+    copy->ctime_ns = inf_file_time_from_timespec (&written.st_ctim);
+  return TRUE;
+}
+
+/* Writes those of @files that meet no output, which several threads can do at once. Call this once,
+ * after the removals, and then inf_file_merger_add() for each of @files. */
+void
+inf_file_merger_copy_ahead (InfFileMerger *self, const GPtrArray *files)
+{
+  g_assert (self->early_copies->len == 0);
+  for (guint i = 0; i < files->len; i++)
+    {
+      const EarlyCopy copy = { .file = files->pdata[i] };
+
+      if (is_plainly_new (self, copy.file))
+        g_array_append_val (self->early_copies, copy);
+    }
+  inf_parallel_for (self->early_copies->len, copy_early, self, NULL);
+  for (guint i = 0; i < self->early_copies->len; i++)
+    {
+      EarlyCopy *copy = &g_array_index (self->early_copies, EarlyCopy, i);
+
+      if (copy->ctime_ns != 0)
+        g_hash_table_insert (self->copied, (gpointer)copy->file, copy);
+    }
+}
+
 /* Verifies @file, and copies it into the result unless that has it already.
  * @error: as for inf_results_write() */
 gboolean
@@ -727,6 +812,7 @@ inf_file_merger_add (InfFileMerger *self, const InfTreeEntry *file, GError **err
     .file = file,
     .input = inf_tree_lookup (change->inputs->files, file->path),
     .previous = inf_tree_lookup (change->previous->files, file->path),
+    .early_copy = g_hash_table_lookup (self->copied, file),
     .path = path,
   };
 
@@ -737,7 +823,7 @@ inf_file_merger_add (InfFileMerger *self, const InfTreeEntry *file, GError **err
   addition.old = inf_result_draft_find (self->draft, path);
   if (is_redundant (self, &addition))
     return TRUE;
-  if (file->kind == INF_ENTRY_FILE)
+  if (file->kind == INF_ENTRY_FILE && !addition.early_copy)
     {
       fd = self->job->open_content (&file->object, &addition.is_verified, self->job->user_data,
                                     error);
@@ -749,7 +835,8 @@ inf_file_merger_add (InfFileMerger *self, const InfTreeEntry *file, GError **err
     }
   addition.fd = fd;
   addition.own_copy = addition.previous ? find_own_copy (self, file->path) : NULL;
-  addition.version = examine (fd, file, addition.input);
+  addition.version
+      = addition.early_copy ? addition.early_copy->version : examine (fd, file, addition.input);
   addition.has_lines = only_adds_lines (&addition);
   addition.follows_own = follows_own_savepoint (&addition);
   addition.is_reread = is_reread (self, &addition);

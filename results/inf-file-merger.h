@@ -12,6 +12,7 @@ InfFileMerger *inf_file_merger_new (InfResultDraft *draft, const InfMergeJob *jo
 void inf_file_merger_free (InfFileMerger *self);
 bool inf_merge_job_wants (const InfMergeJob *job, const InfResultManifestOutput *output);
 gboolean inf_file_merger_remove (InfFileMerger *self, const char *job_path, GError **error);
+void inf_file_merger_copy_ahead (InfFileMerger *self, const GPtrArray *files);
 gboolean inf_file_merger_add (InfFileMerger *self, const InfTreeEntry *file, GError **error);
 gboolean inf_file_merger_forget_appended_lines (InfFileMerger *self, InfResults *results,
                                                 GError **error);

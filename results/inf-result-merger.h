@@ -12,6 +12,8 @@ typedef struct _InfResultMerger InfResultMerger;
  * @ret_is_verified: (out): whether the file is known to match @object, so that it need not be
  *   hashed
  *
+ * May run in several threads at once.
+ *
  * Returns: (transfer full): a descriptor for reading the content of an output, or -1
  */
 typedef int (*InfContentFunc) (const InfObject *object, gboolean *ret_is_verified,

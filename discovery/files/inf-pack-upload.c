@@ -5,6 +5,7 @@
 #include "common/inf-thread-pool.h"
 #include "discovery/files/inf-chunk-list.h"
 #include "discovery/files/inf-pack-codec.h"
+#include "discovery/files/inf-store-batch.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -70,7 +71,7 @@ send_bytes (gpointer user_data, const void *data, gsize size_bytes, GError **err
 }
 
 static gboolean
-send_object (InfPackUpload *self, InfPackWriter *writer, const InfObjectId *id, GError **error)
+send_file (InfPackUpload *self, InfPackWriter *writer, const InfObjectId *id, GError **error)
 {
   guint8 buffer[BUFFER_SIZE_BYTES];
   guint64 size_bytes;
@@ -92,6 +93,18 @@ send_object (InfPackUpload *self, InfPackWriter *writer, const InfObjectId *id, 
       done += (guint64)n;
     }
   return TRUE;
+}
+
+static gboolean
+send_object (InfPackUpload *self, InfPackWriter *writer, const InfObjectId *id, GError **error)
+{
+  g_autoptr (GBytes) content = inf_store_read_bundled (self->store, id);
+
+  if (!content)
+    return send_file (self, writer, id, error);
+  gsize size_bytes = g_bytes_get_size (content);
+  return size_bytes == 0
+         || inf_pack_writer_write (writer, g_bytes_get_data (content, NULL), size_bytes, error);
 }
 
 /* Verifies the objects after sending, so that a corrupt one is not sent again. Verifying first

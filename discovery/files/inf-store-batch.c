@@ -149,6 +149,13 @@ inf_store_has_bundled (InfStore *store, const InfObject *object)
          && size_bytes == object->size_bytes;
 }
 
+/* Returns: (transfer full) (nullable): the verified content, if a bundle has the object */
+GBytes *
+inf_store_read_bundled (InfStore *store, const InfObjectId *id)
+{
+  return inf_bundles_read (store->bundles, id, NULL);
+}
+
 /**
  * inf_store_drop_bundled:
  * @id: an object that the caller has pinned once, and must still unpin

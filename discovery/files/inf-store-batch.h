@@ -25,6 +25,7 @@ gboolean inf_store_batch_add_fd (InfStoreBatch *self, int fd, InfCopy *copy, Inf
 gboolean inf_store_batch_flush (InfStoreBatch *self, GError **error);
 
 gboolean inf_store_has_bundled (InfStore *store, const InfObject *object);
+GBytes *inf_store_read_bundled (InfStore *store, const InfObjectId *id);
 void inf_store_drop_bundled (InfStore *store, const InfObjectId *id);
 void inf_store_compact (InfStore *store);
 

@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
+#include "common/inf-parallel.h"
 #include "common/inf-tree-writer.h"
 #include "discovery/files/inf-store-batch.h"
 #include "grid/cache/inf-content-file.h"
@@ -478,11 +479,24 @@ add_tree (InfCachedInputs *self)
   g_mkdir_with_parents (self->own->path, 0755);
 }
 
-/* @spare_path: (nullable): an unused path. With it, the file is moved if nothing else needs it */
-static gboolean
-write_entry (InfCachedInputs *self, int top_fd, const InfTreeEntry *entry, const char *spare_path,
-             InfCopy *copy, GError **error)
+typedef struct
 {
+  InfCachedInputs *inputs;
+  int top_fd;
+  const char *spare_path; /* an unused path; NULL if the store must keep all files */
+  InfCopy *copy;
+  GHashTable *last_uses; /* InfObject → the last missing entry that has it */
+  InfTree *bundled;      /* the entries that are copied in any order */
+} Filling;
+
+/* Moves the file out of the store if nothing else needs it. Thread-safe, unless it has to use the
+ * spare path, which a bundled file doesn't. */
+static gboolean
+write_entry (const Filling *filling, const InfTreeEntry *entry, gboolean is_bundled, GError **error)
+{
+  InfCachedInputs *self = filling->inputs;
+  gboolean is_last_use = g_hash_table_lookup (filling->last_uses, &entry->object) == entry;
+  const char *spare_path = is_last_use ? filling->spare_path : NULL;
   InfStore *store = self->cache->store;
   guint64 size_bytes = entry->object.size_bytes;
   gint64 timeout_us = (gint64)MIN (size_bytes / COPIED_BYTES_PER_US, MAX_MOVE_WAIT_US);
@@ -491,7 +505,8 @@ write_entry (InfCachedInputs *self, int top_fd, const InfTreeEntry *entry, const
   if (spare_path && self->own)
     inf_file_cache_release_input (self->cache, &entry->object, &self->submitter);
   /* Without an overlay, exec() fails while a download thread has the file open for writing. */
-  gboolean is_moved = spare_path && (self->own || !inf_tree_entry_is_executable (entry))
+  gboolean is_moved = spare_path && !is_bundled
+                      && (self->own || !inf_tree_entry_is_executable (entry))
                       && inf_store_move_out (store, &entry->object.id, spare_path, timeout_us);
   if (entry->kind == INF_ENTRY_FILE && !is_moved)
     {
@@ -499,14 +514,20 @@ write_entry (InfCachedInputs *self, int top_fd, const InfTreeEntry *entry, const
       if (fd < 0)
         return FALSE;
     }
-  const InfTreeSource source = { fd, copy, .path = is_moved ? spare_path : NULL };
-  if (!inf_tree_write (top_fd, INF_TREE_WRITABLE, entry, &source, error))
+  const InfTreeSource source = { fd, filling->copy, .path = is_moved ? spare_path : NULL };
+  if (!inf_tree_write (filling->top_fd, INF_TREE_WRITABLE, entry, &source, error))
     return FALSE;
   if (spare_path)
     inf_store_drop_bundled (store, &entry->object.id);
-  if (self->own && entry->kind != INF_ENTRY_DIRECTORY)
-    inf_tree_index_add (self->own->index, top_fd, entry);
-  return TRUE;
+  return inf_copy_advance (filling->copy, 1, error);
+}
+
+static gboolean
+write_bundled (guint index, gpointer data, GError **error)
+{
+  const Filling *filling = data;
+
+  return write_entry (filling, filling->bundled->pdata[index], TRUE, error);
 }
 
 static gboolean
@@ -514,23 +535,38 @@ write_missing (InfCachedInputs *self, int top_fd, const char *spare_path, InfCop
                GError **error)
 {
   g_autoptr (GHashTable) last_uses = g_hash_table_new (inf_object_hash, inf_object_equal);
+  g_autoptr (GHashTable) repeated = g_hash_table_new (inf_object_hash, inf_object_equal);
+  g_autoptr (InfTree) bundled = g_ptr_array_new ();
+  Filling filling = { self, top_fd, spare_path, copy, last_uses, bundled };
 
   /* Each entry counts as one more byte, so that empty files show progress. */
   inf_copy_expect (copy, inf_tree_count_bytes (self->missing) + self->missing->len);
   for (guint i = 0; i < self->missing->len; i++)
-    if (inf_tree_get (self->missing, i)->kind == INF_ENTRY_FILE)
-      g_hash_table_insert (last_uses, &inf_tree_get (self->missing, i)->object,
-                           self->missing->pdata[i]);
+    {
+      InfTreeEntry *entry = self->missing->pdata[i];
+
+      if (entry->kind != INF_ENTRY_FILE)
+        continue;
+      gboolean is_first_use = g_hash_table_insert (last_uses, &entry->object, entry);
+      if (!is_first_use)
+        g_hash_table_add (repeated, &entry->object);
+    }
   for (guint i = 0; i < self->missing->len; i++)
     {
-      const InfTreeEntry *entry = self->missing->pdata[i];
-      gboolean is_last_use = g_hash_table_lookup (last_uses, &entry->object) == entry;
+      InfTreeEntry *entry = self->missing->pdata[i];
+      gboolean is_only_use
+          = entry->kind == INF_ENTRY_FILE && !g_hash_table_contains (repeated, &entry->object);
 
-      if (!write_entry (self, top_fd, entry, is_last_use ? spare_path : NULL, copy, error))
-        return FALSE;
-      if (!inf_copy_advance (copy, 1, error))
+      if (is_only_use && inf_store_has_bundled (self->cache->store, &entry->object))
+        g_ptr_array_add (bundled, entry);
+      else if (!write_entry (&filling, entry, FALSE, error))
         return FALSE;
     }
+  if (!inf_parallel_for (bundled->len, write_bundled, &filling, error))
+    return FALSE;
+  for (guint i = 0; self->own && i < self->missing->len; i++)
+    if (inf_tree_get (self->missing, i)->kind != INF_ENTRY_DIRECTORY)
+      inf_tree_index_add (self->own->index, top_fd, self->missing->pdata[i]);
   return TRUE;
 }
 
