@@ -22,6 +22,7 @@ struct _InfExportExaminer
   GPtrArray *search_path;       /* the folders in PATH, relative to the destination */
   InfCacheStamps *cache_stamps; /* NULL if the destination is not open */
   GHashTable *parents;          /* the path of an output's parent → its ParentKind */
+  GMutex lock; /* guards @cache_stamps, @parents and the session's writable paths */
 };
 
 typedef enum
@@ -105,6 +106,7 @@ inf_export_examiner_new (InfExportSession *session, const InfDestination *destin
 {
   InfExportExaminer *self = g_new0 (InfExportExaminer, 1);
 
+  g_mutex_init (&self->lock);
   self->session = session;
   self->destination = destination;
   self->search_path = g_ptr_array_new_with_free_func (g_free);
@@ -124,6 +126,7 @@ inf_export_examiner_free (InfExportExaminer *self)
 {
   g_ptr_array_unref (self->search_path);
   g_hash_table_unref (self->parents);
+  g_mutex_clear (&self->lock);
   g_clear_pointer (&self->cache_stamps, inf_cache_stamps_free);
   g_free (self);
 }
@@ -284,7 +287,7 @@ inf_export_examiner_is_new_directory (InfExportExaminer *self)
  * inf_export_examiner_read_output:
  *
  * Gathers the facts that don't depend on the local file at the output's path. Call it once for each
- * item, before inf_export_examiner_decide().
+ * item, before inf_export_examiner_decide(). Several threads may call both for different items.
  *
  * Returns: the disk space that a copy of the output needs
  */
@@ -317,11 +320,14 @@ inf_export_examiner_read_output (InfExportExaminer *self, InfExportItem *item)
   facts->version = inf_result_file_examine (fd, output->write_mode, item->input);
   read_magic (fd, facts->magic);
 
-  examine_parents (self, item);
   facts->is_in_tagged_cache = is_in_tagged_cache (self, item->result_path);
   facts->is_in_search_path = is_in_search_path (self, output->path);
+
+  g_mutex_lock (&self->lock);
+  examine_parents (self, item);
   if (self->cache_stamps)
     facts->lacks_cache_stamp = inf_cache_stamps_has_mismatch (self->cache_stamps, facts);
+  g_mutex_unlock (&self->lock);
   return inf_result_file_count_space (fd);
 }
 

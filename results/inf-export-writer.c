@@ -38,6 +38,7 @@ typedef struct
   InfExportWriter *writer;
   GPtrArray *items;
   GError **failures; /* (nullable): for each item, an error that affects no other */
+  bool *is_outdated; /* (nullable): for each item */
   InfTree *backups;  /* (nullable) */
   GMutex lock;       /* guards @backups */
 } Step;
@@ -280,17 +281,28 @@ decide_finally (InfExportWriter *self, InfExportItem *item)
     fail (self, item, error);
 }
 
-/* Decides about the staged @item again if the first decision may be out of date: its local file has
- * changed, or one of its parents would now be a Git repository, which another export can cause. */
+/* Notes whether the first decision about an item may be out of date: its local file has changed, or
+ * one of its parents would now be a Git repository, which another export can cause. */
+static gboolean
+check_decision (guint index, gpointer data, GError **error)
+{
+  const Step *step = data;
+  InfExportWriter *self = step->writer;
+  const InfExportItem *item = step->items->pdata[index];
+
+  step->is_outdated[index]
+      = has_changed (self, item)
+        || inf_destination_will_be_in_repository (self->destination, item->output.entry.path);
+  return TRUE;
+}
+
+/* Decides about the staged @item again. */
 static void
 update_decision (InfExportWriter *self, InfExportItem *item)
 {
   gboolean is_staged_executable = item->decision.is_executable;
 
-  if (has_changed (self, item)
-      || inf_destination_will_be_in_repository (self->destination, item->output.entry.path))
-    decide_finally (self, item);
-
+  decide_finally (self, item);
   if (!inf_export_item_is_to_be_written (item)
       || item->decision.action == INF_EXPORT_ACTION_WRITE_BESIDE)
     return;
@@ -715,13 +727,17 @@ commit (InfExportWriter *self, GPtrArray *items, GError **error)
 {
   InfExportSession *session = self->session;
   g_autoptr (GPtrArray) journaled = g_ptr_array_new ();
+  g_autofree bool *is_outdated = g_new (bool, items->len);
+  Step check = { .writer = self, .items = items, .is_outdated = is_outdated };
 
+  inf_parallel_for (items->len, check_decision, &check, NULL);
   for (guint i = 0; i < items->len; i++)
     {
       InfExportItem *item = items->pdata[i];
       GError *local = NULL;
 
-      update_decision (self, item);
+      if (is_outdated[i])
+        update_decision (self, item);
       if (!delivers_appended_lines (item))
         continue;
       if (prepare_appended (self, item, &local))

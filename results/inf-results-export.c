@@ -1,5 +1,6 @@
 #include "results/inf-results-private.h"
 
+#include "common/inf-parallel.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "results/inf-export-plan.h"
 #include "results/inf-export-writer.h"
@@ -18,7 +19,8 @@ typedef struct
   InfExportSession *session;
   InfDestination *destination;
   InfExportExaminer *examiner;
-  InfExportWriter *writer; /* NULL if the directory could not be opened */
+  InfExportWriter *writer;      /* NULL if the directory could not be opened */
+  _Atomic guint64 needed_bytes; /* the disk space for the outputs that are to be written */
 } Export;
 
 static Export *
@@ -44,6 +46,23 @@ export_free (gpointer data)
   g_free (export);
 }
 
+static gboolean
+decide_item (guint index, gpointer data, GError **error)
+{
+  Export *export = data;
+  InfExportItem *item = export->destination->items->pdata[index];
+  InfCopy *copy = export->session->request.copy;
+  guint64 space_bytes = inf_export_examiner_read_output (export->examiner, item);
+
+  inf_export_examiner_decide (export->examiner, item, copy);
+  if (!inf_export_item_is_to_be_written (item))
+    return TRUE;
+  inf_copy_expect (copy, item->output.entry.object.size_bytes);
+  /* New lines are copied again, from the staged file. */
+  export->needed_bytes += item->decision.is_in_place ? 2 * space_bytes : space_bytes;
+  return TRUE;
+}
+
 /* Decides about all outputs for the directory, and writes them. */
 static gboolean
 export_files (Export *export, GError **error)
@@ -51,27 +70,15 @@ export_files (Export *export, GError **error)
   const InfDestination *destination = export->destination;
   InfCopy *copy = export->session->request.copy;
   g_autoptr (GPtrArray) to_write = g_ptr_array_new ();
-  guint64 needed_bytes = 0;
 
+  inf_parallel_for (destination->items->len, decide_item, export, NULL);
   for (guint i = 0; i < destination->items->len; i++)
-    {
-      InfExportItem *item = destination->items->pdata[i];
-      guint64 space_bytes = inf_export_examiner_read_output (export->examiner, item);
-
-      inf_export_examiner_decide (export->examiner, item, copy);
-      if (!inf_export_item_is_to_be_written (item))
-        continue;
-      g_ptr_array_add (to_write, item);
-      inf_copy_expect (copy, item->output.entry.object.size_bytes);
-      needed_bytes += space_bytes;
-      /* The new lines are copied again, from the staged file. */
-      if (item->decision.is_in_place)
-        needed_bytes += space_bytes;
-    }
+    if (inf_export_item_is_to_be_written (destination->items->pdata[i]))
+      g_ptr_array_add (to_write, destination->items->pdata[i]);
   /* A comparison of two files that was cancelled has wrongly found a conflict. */
   if (!inf_copy_advance (copy, 0, error))
     return FALSE;
-  if (!inf_result_file_check_space (destination->real_directory, needed_bytes, error))
+  if (!inf_result_file_check_space (destination->real_directory, export->needed_bytes, error))
     return FALSE;
   return inf_export_writer_write_files (export->writer, to_write, error);
 }

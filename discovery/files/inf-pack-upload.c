@@ -25,7 +25,8 @@ struct _InfPackUpload
   gatomicrefcount ref_count;
   InfStore *store;
   InfTraffic *traffic;
-  GArray *ids; /* of InfObjectId */
+  GArray *ids;       /* of InfObjectId */
+  GArray *unchecked; /* those that were read without verifying them */
   gboolean obeys_monthly_limit;
   int fd;
   gint is_finished;
@@ -40,6 +41,7 @@ inf_pack_upload_unref (InfPackUpload *upload)
   inf_traffic_unref (upload->traffic);
   inf_store_unref (upload->store);
   g_array_unref (upload->ids);
+  g_array_unref (upload->unchecked);
   g_free (upload);
 }
 
@@ -79,6 +81,7 @@ send_file (InfPackUpload *self, InfPackWriter *writer, const InfObjectId *id, GE
 
   if (fd < 0)
     return FALSE;
+  g_array_append_val (self->unchecked, *id);
   if (size_bytes >= INF_CHUNKED_MIN_BYTES)
     return inf_error_set (error, INF_ERROR_NOT_FOUND, "it is too large for a pack");
   for (guint64 done = 0; done < size_bytes;)
@@ -112,14 +115,11 @@ send_object (InfPackUpload *self, InfPackWriter *writer, const InfObjectId *id, 
 static void
 check_all (InfPackUpload *self)
 {
-  for (guint i = 0; i < self->ids->len; i++)
+  for (guint i = 0; i < self->unchecked->len; i++)
     {
-      const InfObjectId *id = &g_array_index (self->ids, InfObjectId, i);
       guint64 size_bytes;
-
-      if (inf_store_is_untouched (self->store, id))
-        continue;
-      int fd = inf_store_open_object (self->store, id, &size_bytes, NULL);
+      int fd = inf_store_open_object (self->store, &g_array_index (self->unchecked, InfObjectId, i),
+                                      &size_bytes, NULL);
       if (fd >= 0)
         close (fd);
     }
@@ -175,6 +175,7 @@ inf_pack_upload_start (InfStore *store, InfTraffic *traffic, GArray *ids,
   upload->store = inf_store_ref (store);
   upload->traffic = inf_traffic_ref (traffic);
   upload->ids = g_array_ref (ids);
+  upload->unchecked = g_array_new (FALSE, FALSE, sizeof (InfObjectId));
   upload->obeys_monthly_limit = obeys_monthly_limit;
   upload->fd = fds[1];
   record_activity (upload);

@@ -54,6 +54,22 @@ inf_store_batch_flush (InfStoreBatch *self, GError **error)
   return TRUE;
 }
 
+static gboolean
+has_own_file (InfStore *store, const InfObjectId *id)
+{
+  g_mutex_lock (&store->lock);
+  InfObjectState state = inf_store_get_state_locked (store, id);
+  gboolean is_new
+      = state.visibility == INF_OBJECT_HIDDEN && !state.is_cached && !store->defers_removal;
+  g_mutex_unlock (&store->lock);
+  if (is_new)
+    return FALSE;
+
+  g_autofree char *path = inf_store_build_path (store->dir, id);
+  struct stat info;
+  return lstat (path, &info) == 0;
+}
+
 /**
  * inf_store_batch_add:
  * @object: pinned, and at most %INF_BUNDLE_MAX_OBJECT_BYTES long
@@ -65,17 +81,15 @@ inf_store_batch_add (InfStoreBatch *self, const InfObject *object, const guint8 
                      GError **error)
 {
   InfStore *store = self->store;
-  g_autofree char *path = inf_store_build_path (store->dir, &object->id);
-  struct stat info;
 
   g_assert (object->size_bytes <= INF_BUNDLE_MAX_OBJECT_BYTES);
   if (g_hash_table_contains (self->ids, &object->id))
     return TRUE;
   /* Such a file would hide the bundled copy, and may be damaged or shared in place. */
-  if (lstat (path, &info) == 0)
+  if (has_own_file (store, &object->id))
     return inf_store_write_object (store, &object->id, content, object->size_bytes, error);
 
-  g_autoptr (GBytes) existing = inf_bundles_read (store->bundles, &object->id, NULL);
+  g_autoptr (GBytes) existing = inf_store_read_bundled (store, &object->id);
   if (existing)
     {
       inf_store_reveal (store, &object->id);
@@ -153,6 +167,8 @@ inf_store_has_bundled (InfStore *store, const InfObject *object)
 GBytes *
 inf_store_read_bundled (InfStore *store, const InfObjectId *id)
 {
+  if (!inf_bundles_find (store->bundles, id, NULL, NULL))
+    return NULL;
   return inf_bundles_read (store->bundles, id, NULL);
 }
 

@@ -724,7 +724,9 @@ detach_locked (InfStore *store, const InfObjectId *id, gboolean keeps_bundled)
   g_autofree char *list_path = get_list_path (store, id);
 
   ensure_state_locked (store, id)->is_verified = FALSE;
-  g_unlink (list_path);
+  /* A bundled object is too small to have a list. */
+  if (!is_bundled (store, id))
+    g_unlink (list_path);
   gboolean existed = g_rename (path, detached) == 0;
   gboolean was_bundled
       = keeps_bundled ? is_bundled (store, id) : inf_bundles_remove (store->bundles, id);

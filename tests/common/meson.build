@@ -4,6 +4,9 @@ foreach name : ['inf-backoff', 'inf-base32', 'inf-copy', 'inf-error', 'inf-fd', 
     suite: 'unit', protocol: 'tap', env: test_env)
 endforeach
 
+test('inf-parallel', executable('test-inf-parallel', 'test-inf-parallel.c', dependencies: common_dep),
+  suite: 'unit', protocol: 'tap', env: test_env)
+
 test('record-names', find_program('test-record-names.py'), suite: 'unit')
 
 fake_disk = static_library('fake-disk', 'fake-disk.c', 'inf-crash-vfs.c', 'vfs-hooks.c',

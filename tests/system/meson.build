@@ -352,6 +352,8 @@ foreach group, suite : {'ways': 'sanitized', 'attacks': 'long', 'names': 'long'}
 endforeach
 test('grid-input-cost', find_program('test-input-cost.py'), args: meson.project_build_root(),
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
+test('grid-small-files', find_program('test-small-files.py'), args: meson.project_build_root(),
+  suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 test('grid-workflow-steps', find_program('test-workflow-steps.py'), args: meson.project_build_root(),
   suite: ['lab', 'long', 'fuse'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 test('grid-slurm-options', find_program('test-slurm-options.py'), args: meson.project_build_root(),

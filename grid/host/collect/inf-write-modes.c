@@ -1,5 +1,6 @@
 #include "grid/host/collect/inf-write-modes.h"
 
+#include "common/inf-parallel.h"
 #include "grid/runtime/preload/inf-write-mark.h"
 #include "libinfinity/spec/inf-job-folder.h"
 
@@ -41,6 +42,27 @@ read_mode (const char *job_dir, const char *place, const InfTreeEntry *input)
   return mark.start_bytes == input_bytes ? INF_WRITE_APPENDED : INF_WRITE_UPDATED;
 }
 
+typedef struct
+{
+  InfTree *outputs;
+  const InfTree *inputs;
+  const char *job_dir;
+  const char *working_dir;
+} Reading;
+
+static gboolean
+read_output (guint index, gpointer data, GError **error)
+{
+  const Reading *reading = data;
+  InfTreeEntry *file = reading->outputs->pdata[index];
+  g_autofree char *place = inf_job_path_to_absolute (reading->working_dir, file->path);
+
+  if (file->kind == INF_ENTRY_FILE)
+    file->write_mode
+        = read_mode (reading->job_dir, place, inf_tree_lookup (reading->inputs, file->path));
+  return TRUE;
+}
+
 /**
  * inf_write_modes_read:
  * @inputs: sorted
@@ -52,14 +74,9 @@ void
 inf_write_modes_read (InfTree *outputs, const InfTree *inputs, const char *job_dir,
                       const char *working_dir)
 {
-  for (guint i = 0; i < outputs->len; i++)
-    {
-      InfTreeEntry *file = outputs->pdata[i];
-      g_autofree char *place = inf_job_path_to_absolute (working_dir, file->path);
+  Reading reading = { outputs, inputs, job_dir, working_dir };
 
-      if (file->kind == INF_ENTRY_FILE)
-        file->write_mode = read_mode (job_dir, place, inf_tree_lookup (inputs, file->path));
-    }
+  inf_parallel_for (outputs->len, read_output, &reading, NULL);
 }
 
 /* The reverse of inf_write_modes_read(), for @outputs that this node has just written. */

@@ -552,6 +552,7 @@ typedef struct
   GHashTable *linked; /* "DEVICE INODE" → InfObject, for the stored files with several names */
   guint64 hashed_bytes;
   InfStoreBatch *batch; /* NULL if each object needs its own file */
+  guint64 batch_bytes;  /* how much more it may copy before the free space is checked again */
   GPtrArray *postponed; /* of Postponed; NULL while those are being collected */
   gboolean has_dropped; /* some of their files did not fit into the list */
 
@@ -720,15 +721,32 @@ needs_copy (const struct stat *info)
          || info->st_blocks * 512 - info->st_size > info->st_size / 16 + 2 * info->st_blksize;
 }
 
+/* Copying a small file into a bundle is faster than linking it, but a link needs no disk space. */
 static gboolean
-add_to_store (Walk *walk, int fd, const struct stat *info, InfObject *object, GError **error)
+reserve_in_batch (Walk *walk, guint64 size_bytes)
 {
   gboolean is_one_of_many = walk->batch && walk->files->files->len >= INF_STORE_BATCH_MIN_OBJECTS;
 
-  /* Copying a small file is faster than linking it, but a link needs no disk space. */
-  if (is_one_of_many && info->st_size <= INF_BUNDLE_MAX_OBJECT_BYTES
-      && inf_store_has_space (walk->store, 0, 2 * INF_BUNDLE_MAX_BYTES, NULL))
+  if (!is_one_of_many || size_bytes > INF_BUNDLE_MAX_OBJECT_BYTES)
+    return FALSE;
+  if (size_bytes >= walk->batch_bytes)
+    {
+      /* The batch may not have written the previous bundle yet. */
+      if (!inf_store_has_space (walk->store, 0, 2 * INF_BUNDLE_MAX_BYTES, NULL))
+        return FALSE;
+      walk->batch_bytes = INF_BUNDLE_MAX_BYTES;
+    }
+  walk->batch_bytes -= size_bytes;
+  return TRUE;
+}
+
+static gboolean
+add_to_store (Walk *walk, int fd, const struct stat *info, InfObject *object, GError **error)
+{
+  if (reserve_in_batch (walk, (guint64)info->st_size))
     return inf_store_batch_add_fd (walk->batch, fd, walk->copy, object, error);
+  if (!inf_store_has_space (walk->store, walk->hashed_bytes, 0, error))
+    return FALSE;
   if (walk->versions || needs_copy (info))
     return inf_store_add_fd (walk->store, fd, walk->copy, &object->id, &object->size_bytes, error);
   return inf_store_add_linked (walk->store, fd, walk->copy, &object->id, &object->size_bytes,
@@ -757,8 +775,7 @@ store_file (Walk *walk, int fd, InfTreeEntry *file, const struct stat *info, GEr
       return inf_copy_advance (walk->copy, (guint64)info->st_size, error);
     }
   walk->hashed_bytes += (guint64)info->st_size;
-  if (!inf_store_has_space (walk->store, walk->hashed_bytes, 0, error)
-      || !add_to_store (walk, fd, info, object, error))
+  if (!add_to_store (walk, fd, info, object, error))
     {
       g_prefix_error (error, "%s: ", file->path);
       return FALSE;

@@ -1,0 +1,79 @@
+#!/usr/bin/env python3
+"""usage: test-small-files.py BUILD [CASE…]
+
+Runs jobs with enough small files that they are kept in bundles and written by several threads."""
+
+import time
+
+from array_grid import COMMAND_TIMEOUT_S, await_value, expect, run_cases
+from dht_grid import STATE_DIR
+from lab_grid import SUBMITTER
+
+HOST = "elm"
+N_FILES = 1200
+OPTIONS = "--no-software --input ."
+# Writes the word in its argument and a number to each file.
+WRITE = f'mkdir -p data/0 data/1; for i in $(seq {N_FILES}); do echo "$1 $i" >data/$((i % 2))/$i; done'
+
+
+def describe(word):
+    return {f"data/{number % 2}/{number}": f"{word} {number}\n" for number in range(1, N_FILES + 1)}
+
+
+def lose_power(grid):
+    grid.control("kill", SUBMITTER)
+    grid.control("boot", SUBMITTER)
+    grid.type("infinity daemon start")
+
+
+def overwrites_with_backups(grid):
+    grid.script("write", WRITE)
+    grid.type(f"infinity run {OPTIONS} --name new ./write first")
+    expect(grid.read_all("data/*/*"), describe("first"))
+    grid.type(f"infinity run {OPTIONS} --name again ./write second")
+    expect(grid.read_all("data/*/*"), describe("second"))
+    grid.type("infinity results verify new-1; infinity results verify again-1")
+    saved = grid.type(f"cat {STATE_DIR}/results/again-1/replaced-inputs/data/*/*")
+    expect(sorted(saved.splitlines(keepends=True)), sorted(describe("first").values()))
+    expect(grid.type(f"find . {STATE_DIR}/results -type f -links +1"), "")
+
+
+def damaged_bundles_are_replaced(grid):
+    grid.script("write", WRITE)
+    grid.script("sum", "cat data/*/* | cksum")
+    expected = grid.type("./write damaged; ./sum")
+    expect(grid.type(f"infinity run {OPTIONS} ./sum"), expected)
+    # The hashes of files that have just changed are not cached.
+    await_value(lambda: grid.type("find data -newerct '3 seconds ago'"), "")
+    expect(grid.type(f"infinity run {OPTIONS} ./sum"), expected)
+    grid.type(f"for f in {STATE_DIR}/objects/bundles/*; do chmod u+w $f; truncate -s -100 $f; done")
+    expect(grid.type(f"infinity run {OPTIONS} ./sum"), expected)
+
+
+def queued_inputs_survive_a_power_failure(grid):
+    grid.script("write", WRITE)
+    grid.script("sum", "cat data/*/* | cksum >total")
+    expected = grid.type("./write queued; cat data/*/* | cksum")
+    grid.set_hosting(HOST, False)
+    grid.type(f"infinity submit {OPTIONS} --name queued ./sum; rm -r data")
+    lose_power(grid)
+    grid.set_hosting(HOST, True)
+    grid.type("infinity job wait queued-1")
+    expect(grid.read("total"), expected)
+
+
+def export_survives_a_power_failure(grid):
+    grid.script("write", WRITE)
+    grid.type(f"infinity submit {OPTIONS} --name cut ./write whole")
+    deadline = time.monotonic() + COMMAND_TIMEOUT_S
+    # The staging folder appears first.
+    while len(list(grid.folder.iterdir())) == 1 and time.monotonic() < deadline:
+        time.sleep(0.001)
+    lose_power(grid)
+    grid.type("infinity job wait cut-1; infinity results verify cut-1")
+    expect(grid.read_all("data/*/*"), describe("whole"))
+    expect(grid.type("ls -A"), "data\nwrite\n")
+
+
+run_cases({"all": [overwrites_with_backups, damaged_bundles_are_replaced, queued_inputs_survive_a_power_failure,
+                   export_survives_a_power_failure]}, 2)
