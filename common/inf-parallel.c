@@ -67,3 +67,34 @@ inf_parallel_for (guint n_items, InfParallelFunc func, gpointer user_data, GErro
   g_propagate_error (error, loop.error);
   return FALSE;
 }
+
+typedef struct
+{
+  const GPtrArray *items;
+  InfParallelPredicate predicate;
+  bool *is_selected;
+} Filter;
+
+static gboolean
+test_item (guint index, gpointer data, GError **error)
+{
+  const Filter *filter = data;
+
+  filter->is_selected[index] = filter->predicate (filter->items->pdata[index]);
+  return TRUE;
+}
+
+/* Returns: (transfer container): the @items for which @predicate is true, in the same order */
+GPtrArray *
+inf_parallel_filter (const GPtrArray *items, InfParallelPredicate predicate)
+{
+  g_autofree bool *is_selected = g_new0 (bool, items->len);
+  Filter filter = { items, predicate, is_selected };
+  GPtrArray *selected = g_ptr_array_new ();
+
+  inf_parallel_for (items->len, test_item, &filter, NULL);
+  for (guint i = 0; i < items->len; i++)
+    if (is_selected[i])
+      g_ptr_array_add (selected, items->pdata[i]);
+  return selected;
+}

@@ -47,11 +47,31 @@ test_stops_after_an_error (void)
   g_assert_cmpint (n_failures, <=, 4);
 }
 
+static gboolean
+is_odd (gconstpointer number)
+{
+  return GPOINTER_TO_UINT (number) % 2 == 1;
+}
+
+static void
+test_filter_keeps_the_order (void)
+{
+  g_autoptr (GPtrArray) numbers = g_ptr_array_new ();
+
+  for (guint i = 0; i < N_ITEMS; i++)
+    g_ptr_array_add (numbers, GUINT_TO_POINTER (i));
+  g_autoptr (GPtrArray) odd = inf_parallel_filter (numbers, is_odd);
+  g_assert_cmpuint (odd->len, ==, N_ITEMS / 2);
+  for (guint i = 0; i < odd->len; i++)
+    g_assert_cmpuint (GPOINTER_TO_UINT (odd->pdata[i]), ==, 2 * i + 1);
+}
+
 int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/parallel/handles-each-item-once", test_handles_each_item_once);
   g_test_add_func ("/parallel/stops-after-an-error", test_stops_after_an_error);
+  g_test_add_func ("/parallel/filter-keeps-the-order", test_filter_keeps_the_order);
   return g_test_run ();
 }

@@ -1,6 +1,7 @@
 #include "grid/submit/inputs/inf-code-version.h"
 
 #include "common/inf-fd.h"
+#include "common/inf-parallel.h"
 #include "grid/submit/inputs/inf-git-objects.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-tools.h"
@@ -96,6 +97,12 @@ has_code_name (const char *path)
   return inf_tools_match (INF_TOOL_CODE, path) || inf_tools_match (INF_TOOL_SOURCES, path);
 }
 
+static gboolean
+may_be_code (gconstpointer path)
+{
+  return has_code_name (path) || inf_tools_match (INF_TOOL_CONFIGURATIONS, path);
+}
+
 /* Returns: (transfer container): the sorted local paths of the programs and the inputs in the
  *   project that may be code */
 static GPtrArray *
@@ -103,6 +110,7 @@ list_candidates (const InfJobSpec *spec, const InfInputScan *scan, GHashTable *p
 {
   const char *project = inf_job_spec_get_project_dir (spec);
   GPtrArray *paths = g_ptr_array_new ();
+  g_autoptr (GPtrArray) inputs = g_ptr_array_new ();
   GHashTableIter iter;
   gpointer source;
 
@@ -115,12 +123,9 @@ list_candidates (const InfJobSpec *spec, const InfInputScan *scan, GHashTable *p
     }
   g_hash_table_iter_init (&iter, scan->sources);
   while (g_hash_table_iter_next (&iter, NULL, &source))
-    {
-      if (!inf_path_get_below (source, project) || g_hash_table_contains (programs, source))
-        continue;
-      if (has_code_name (source) || inf_tools_match (INF_TOOL_CONFIGURATIONS, source))
-        g_ptr_array_add (paths, source);
-    }
+    if (inf_path_get_below (source, project) && !g_hash_table_contains (programs, source))
+      g_ptr_array_add (inputs, source);
+  g_ptr_array_extend_and_steal (paths, inf_parallel_filter (inputs, may_be_code));
   g_ptr_array_sort (paths, compare_paths);
   return paths;
 }

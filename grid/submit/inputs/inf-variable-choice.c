@@ -1,6 +1,7 @@
 #include "grid/submit/inputs/inf-variable-choice.h"
 
 #include "common/inf-fd.h"
+#include "common/inf-parallel.h"
 #include "libinfinity/spec/inf-environment.h"
 #include "libinfinity/spec/inf-tools.h"
 #include "libinfinity/views/inf-plan-view.h"
@@ -223,8 +224,10 @@ search_file (Search *search, const char *path)
 }
 
 static gboolean
-is_code (const InfTreeEntry *file)
+is_code (gconstpointer item)
 {
+  const InfTreeEntry *file = item;
+
   if (file->kind != INF_ENTRY_FILE)
     return FALSE;
   /* On some file systems, all data is executable. */
@@ -260,13 +263,11 @@ search_inputs (Search *search, const InfInputScan *scan)
 {
   g_autoptr (GPtrArray) paths = g_ptr_array_new ();
 
-  for (guint i = 0; i < scan->files->files->len && !is_over (search); i++)
-    {
-      const InfTreeEntry *file = scan->files->files->pdata[i];
-
-      if (is_code (file))
-        g_ptr_array_add (paths, (char *)file->path);
-    }
+  if (is_over (search))
+    return;
+  g_autoptr (InfTree) code = inf_parallel_filter (scan->files->files, is_code);
+  for (guint i = 0; i < code->len; i++)
+    g_ptr_array_add (paths, (char *)inf_tree_get (code, i)->path);
   g_ptr_array_sort (paths, compare_depths);
   for (guint i = 0; i < scan->program_paths->len; i++)
     g_ptr_array_insert (paths, (int)i, scan->program_paths->pdata[i]);
