@@ -32,7 +32,7 @@ def overwrites_with_backups(grid):
     expect(grid.read_all("data/*/*"), describe("first"))
     grid.type(f"infinity run {OPTIONS} --name again ./write second")
     expect(grid.read_all("data/*/*"), describe("second"))
-    grid.type("infinity results verify new-1; infinity results verify again-1")
+    grid.type("infinity results new-1 --verify; infinity results again-1 --verify")
     saved = grid.type(f"cat {STATE_DIR}/results/again-1/replaced-inputs/data/*/*")
     expect(sorted(saved.splitlines(keepends=True)), sorted(describe("first").values()))
     expect(grid.type(f"find . {STATE_DIR}/results -type f -links +1"), "")
@@ -70,7 +70,7 @@ def export_survives_a_power_failure(grid):
     while len(list(grid.folder.iterdir())) == 1 and time.monotonic() < deadline:
         time.sleep(0.001)
     lose_power(grid)
-    grid.type("infinity job wait cut-1; infinity results verify cut-1")
+    grid.type("infinity job wait cut-1; infinity results cut-1 --verify")
     expect(grid.read_all("data/*/*"), describe("whole"))
     expect(grid.type("ls -A"), "data\nwrite\n")
 
