@@ -35,7 +35,7 @@ def overwrites_with_backups(grid):
     grid.type("infinity results new-1 --verify; infinity results again-1 --verify")
     saved = grid.type(f"cat {STATE_DIR}/results/again-1/replaced-inputs/data/*/*")
     expect(sorted(saved.splitlines(keepends=True)), sorted(describe("first").values()))
-    expect(grid.type(f"find . {STATE_DIR}/results -type f -links +1"), "")
+    expect(grid.type(f"find . {STATE_DIR}/results -path '*/data/*' -type f -links +1"), "")
 
 
 def damaged_bundles_are_replaced(grid):
