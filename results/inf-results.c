@@ -6,6 +6,7 @@
 #include "libinfinity/spec/inf-job-name.h"
 #include "results/inf-result-backup.h"
 #include "results/inf-result-file.h"
+#include "results/inf-result-index.h"
 #include "results/inf-result-path.h"
 
 #include <errno.h>
@@ -208,7 +209,10 @@ inf_results_finish (InfResults *results, const char *name, const InfResultManife
   g_autofree char *line = g_strdup_printf ("%s  %s\n", hex, INF_RESULTS_MANIFEST);
   if (!write_file (folder, INF_RESULTS_MANIFEST_HASH, line, error))
     return FALSE;
-  return write_file (folder, INF_RESULTS_MANIFEST, json, error);
+  if (!write_file (folder, INF_RESULTS_MANIFEST, json, error))
+    return FALSE;
+  inf_result_index_save (results, name, manifest->outputs);
+  return TRUE;
 }
 
 /**
@@ -575,12 +579,12 @@ int
 inf_results_open_output (InfResults *results, const char *name, const char *path,
                          guint64 *ret_size_bytes, GError **error)
 {
-  g_autoptr (InfResultManifest) manifest = inf_results_load (results, name, error);
+  g_autoptr (InfResultIndex) index = inf_result_index_open (results, name, error);
   struct stat status;
 
-  if (!manifest)
+  if (!index)
     return -1;
-  if (!inf_tree_lookup (manifest->outputs, path))
+  if (!inf_result_index_has_path (index, path))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "result '%s' has no file '%s'", name,
                    path);
