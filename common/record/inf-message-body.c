@@ -39,15 +39,20 @@ align_up (gsize offset, gsize alignment)
 static Layout
 get_signature_layout (const char *signature)
 {
+  /* A table, because this runs for each field of each message. Other types have the alignment 1. */
+  static const guint8 alignments[G_MAXUINT8 + 1] = {
+    ['x'] = 8, ['t'] = 8, ['d'] = 8, ['v'] = 8, ['i'] = 4,
+    ['u'] = 4, ['h'] = 4, ['n'] = 2, ['q'] = 2,
+  };
+  const char first = *signature;
   gsize alignment = 1;
 
   for (const char *c = signature; *c; c++)
-    alignment = MAX (alignment, *c == 'x' || *c == 't' || *c == 'd' || *c == 'v' ? 8u
-                                : *c == 'i' || *c == 'u' || *c == 'h'            ? 4u
-                                : *c == 'n' || *c == 'q'                         ? 2u
-                                                                                 : 1u);
-  g_assert (*signature != '(' || strpbrk (signature, "asv"));
-  return (Layout){ alignment, signature[1] || strchr ("sogv", *signature) ? 0 : alignment };
+    alignment = MAX (alignment, alignments[(guchar)*c]);
+  g_assert (first != '(' || strpbrk (signature, "asv"));
+  gboolean is_variable
+      = signature[1] || first == 's' || first == 'o' || first == 'g' || first == 'v';
+  return (Layout){ alignment, is_variable ? 0 : alignment };
 }
 
 static Layout get_field_layout (const InfField *field);

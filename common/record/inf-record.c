@@ -168,6 +168,39 @@ inf_field_get (const InfField *field, gconstpointer record)
   return g_variant_take_ref (field->type->pack (field, get_member (field, record)));
 }
 
+static gboolean
+is_integer (const InfFieldType *type)
+{
+  return type == &inf_field_uint32 || type == &inf_field_int32 || type == &inf_field_uint64
+         || type == &inf_field_int64;
+}
+
+static gboolean
+is_empty_strv (gconstpointer member)
+{
+  const char *const *items = *(const char *const *const *)member;
+
+  return !items || !items[0];
+}
+
+/* Returns whether two members would be encoded alike. The common cases need no GVariant. */
+static gboolean
+have_equal_values (const InfField *field, gconstpointer one, gconstpointer other)
+{
+  if (memcmp (one, other, field->size) == 0)
+    return TRUE;
+  if (is_integer (field->type))
+    return FALSE;
+  if (field->type == &inf_field_string && !(field->flags & INF_FIELD_SANITIZED))
+    return g_str_equal (*(const char *const *)one ?: "", *(const char *const *)other ?: "");
+  if (field->type == &inf_field_strv && is_empty_strv (one) != is_empty_strv (other))
+    return FALSE;
+
+  g_autoptr (GVariant) one_value = g_variant_take_ref (field->type->pack (field, one));
+  g_autoptr (GVariant) other_value = g_variant_take_ref (field->type->pack (field, other));
+  return g_variant_equal (one_value, other_value);
+}
+
 /* Returns: whether dictionaries and key files leave out @field of @record */
 gboolean
 inf_field_is_omitted (const InfField *field, gconstpointer record)
@@ -177,13 +210,12 @@ inf_field_is_omitted (const InfField *field, gconstpointer record)
   if (!(field->flags & INF_FIELD_OPTIONAL))
     return FALSE;
 
-  g_autofree gpointer member = g_malloc0 (field->size);
+  gpointer initial = g_alloca0 (field->size);
   if (field->type->init)
-    field->type->init (field, member);
-  g_autoptr (GVariant) initial = g_variant_take_ref (field->type->pack (field, member));
-  g_autoptr (GVariant) value = inf_field_get (field, record);
-  clear_member (field, member);
-  return g_variant_equal (value, initial);
+    field->type->init (field, initial);
+  gboolean is_default = have_equal_values (field, get_member (field, record), initial);
+  clear_member (field, initial);
+  return is_default;
 }
 
 /**
