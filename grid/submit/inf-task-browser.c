@@ -4,11 +4,12 @@
 #include "grid/submit/array/inf-array-log.h"
 #include "grid/submit/array/inf-array.h"
 #include "grid/submit/run/inf-log-answer.h"
+#include "grid/submit/task/inf-task-pager.h"
 
 struct _InfTaskBrowser
 {
   InfJobQueue *owner;
-  InfTaskTable *last_table; /* of a finished array, which clients read in many pages; or NULL */
+  InfTaskPager *last_tasks; /* of a finished array, which clients read in many pages; or NULL */
   InfStepTable *last_steps; /* likewise, of a finished workflow */
 };
 
@@ -31,14 +32,15 @@ inf_task_browser_free (InfTaskBrowser *self)
 void
 inf_task_browser_clear_cache (InfTaskBrowser *self)
 {
-  g_clear_pointer (&self->last_table, inf_task_table_free);
+  g_clear_pointer (&self->last_tasks, inf_task_pager_free);
   g_clear_pointer (&self->last_steps, inf_step_table_free);
 }
 
 /* The tasks of an array as the user sees them. */
 typedef struct
 {
-  InfArray *array; /* NULL if the job has finished */
+  InfTaskPager *pager; /* if the job has finished; the other members are NULL then */
+  InfArray *array;
   InfTaskTable *table;
   const InfTaskRow **rows;
 } Tasks;
@@ -54,19 +56,31 @@ open_tasks (InfTaskBrowser *self, InfJob *job, Tasks *tasks, GError **error)
     return inf_error_set (error, INF_ERROR_NOT_FOUND,
                           "job %s has no tasks yet; it gets them after its dependencies",
                           job->name);
-  tasks->array = array && inf_array_get_table (array) ? array : NULL;
-  if (!tasks->array
-      && !(self->last_table && g_str_equal (self->last_table->job->id_text, job->id_text)))
+  if (array && inf_array_get_table (array))
     {
-      g_clear_pointer (&self->last_table, inf_task_table_free);
-      self->last_table = inf_task_table_load (inf_job_queue_get_store (self->owner), job, error);
+      tasks->array = array;
+      tasks->table = inf_array_get_table (array);
+      tasks->rows = inf_task_table_list_rows (tasks->table);
+      inf_array_show_reports (array, tasks->rows);
+      return TRUE;
     }
-  tasks->table = tasks->array ? inf_array_get_table (array) : self->last_table;
-  if (tasks->table)
-    tasks->rows = inf_task_table_list_rows (tasks->table);
-  if (tasks->array)
-    inf_array_show_reports (array, tasks->rows);
-  return tasks->table != NULL;
+  if (!self->last_tasks || !inf_task_pager_is_of_job (self->last_tasks, job))
+    {
+      g_clear_pointer (&self->last_tasks, inf_task_pager_free);
+      self->last_tasks = inf_task_pager_new (inf_job_queue_get_store (self->owner), job, error);
+    }
+  tasks->pager = self->last_tasks;
+  return tasks->pager != NULL;
+}
+
+static const InfTaskRow *
+find_task (const Tasks *tasks, guint index, GError **error)
+{
+  guint position;
+
+  if (tasks->pager)
+    return inf_task_pager_find (tasks->pager, index, error);
+  return inf_task_table_find (tasks->table, index, &position, error) ? tasks->rows[position] : NULL;
 }
 
 static void
@@ -122,6 +136,8 @@ inf_task_browser_query (InfTaskBrowser *self, InfJob *job, InfTaskQuery *query, 
     {
       if (!open_tasks (self, job, &tasks, error))
         return FALSE;
+      if (tasks.pager)
+        return inf_task_pager_query (tasks.pager, query, error);
       inf_task_table_query (tasks.table, tasks.rows, query);
     }
   return TRUE;
@@ -134,7 +150,6 @@ inf_task_browser_read_log (InfTaskBrowser *self, InfJob *job, guint index, guint
 {
   InfStepTable *steps = get_steps (self, job);
   g_auto (Tasks) tasks = {};
-  guint position;
 
   if (steps)
     return inf_step_table_read_error (steps, index, offset, error);
@@ -148,10 +163,11 @@ inf_task_browser_read_log (InfTaskBrowser *self, InfJob *job, guint index, guint
       inf_error_set (error, INF_ERROR_NOT_FOUND, "job %s has no task %u", job->name, index);
       return NULL;
     }
-  if (!open_tasks (self, job, &tasks, error)
-      || !inf_task_table_find (tasks.table, index, &position, error))
+  if (!open_tasks (self, job, &tasks, error))
     return NULL;
-  const InfTaskRow *row = tasks.rows[position];
+  const InfTaskRow *row = find_task (&tasks, index, error);
+  if (!row)
+    return NULL;
   return inf_array_log_read_task (
       job, row, tasks.array ? inf_array_find_log (tasks.array, row) : NULL, offset, error);
 }

@@ -13,6 +13,7 @@
  * columns are for queries and for inspection with the sqlite3 shell. Name counters have their
  * own table, so that a new job never reuses the result folder of a removed one. */
 
+#define VALUE_CHUNK_BYTES 65536
 #define MAX_PREFIX_BYTES 256
 #define COLUMNS "spec, findings, record, name, id, finished"
 
@@ -707,6 +708,85 @@ inf_job_store_list_tasks (InfJobStore *store, const InfJob *array, GError **erro
       g_ptr_array_add (records, g_memdup2 (&record, sizeof record));
     }
   return query.has_failed ? NULL : g_steal_pointer (&records);
+}
+
+/* Calls @func for each NUL-terminated value in @blob. Returns %FALSE after a read error. */
+static gboolean
+scan_values (sqlite3_blob *blob, InfTaskValueFunc func, gpointer user_data)
+{
+  g_autoptr (GString) unread = g_string_new (NULL);
+  int size_bytes = sqlite3_blob_bytes (blob);
+
+  for (int offset = 0; offset < size_bytes; offset += VALUE_CHUNK_BYTES)
+    {
+      int chunk_bytes = MIN (size_bytes - offset, VALUE_CHUNK_BYTES);
+      gsize kept_bytes = unread->len;
+
+      g_string_set_size (unread, kept_bytes + (gsize)chunk_bytes);
+      if (sqlite3_blob_read (blob, unread->str + kept_bytes, chunk_bytes, offset) != SQLITE_OK)
+        return FALSE;
+      const char *end = unread->str + unread->len;
+      const char *value = unread->str;
+      for (const char *nul = strchr (value, '\0'); nul < end; nul = strchr (value, '\0'))
+        {
+          if (!func (value, user_data))
+            return TRUE;
+          value = nul + 1;
+        }
+      g_string_erase (unread, 0, value - unread->str);
+    }
+  return TRUE;
+}
+
+/* Calls @func for each value in the first record of the journal, without loading that record.
+ * Fails with #INF_ERROR_CORRUPT if there is none. */
+gboolean
+inf_job_store_scan_task_values (InfJobStore *store, const InfJob *array, InfTaskValueFunc func,
+                                gpointer user_data, GError **error)
+{
+  g_auto (InfDbQuery) query
+      = inf_db_query (store->db, error, "SELECT id FROM tasks WHERE job = ?1 ORDER BY id LIMIT 1",
+                      INF_DB_TEXT (array->id_text));
+  sqlite3_blob *blob;
+  gint64 id;
+
+  if (!inf_db_next (&query, INF_DB_INTO (id)))
+    {
+      if (!query.has_failed)
+        inf_error_set (error, INF_ERROR_CORRUPT, "the task list of job %s is missing", array->name);
+      return FALSE;
+    }
+  sqlite3 *connection = sqlite3_db_handle (query.statement);
+  if (sqlite3_blob_open (connection, "main", "tasks", "record", id, 0, &blob) != SQLITE_OK)
+    return inf_db_fail (store->db, error);
+  gboolean is_read = scan_values (blob, func, user_data);
+  if (!is_read)
+    inf_db_fail (store->db, error);
+  sqlite3_blob_close (blob);
+  return is_read;
+}
+
+/* Calls @func for each later record of the journal, oldest first. */
+gboolean
+inf_job_store_scan_task_commits (InfJobStore *store, const InfJob *array, InfTaskRecordFunc func,
+                                 gpointer user_data, GError **error)
+{
+  g_auto (InfDbQuery) query = inf_db_query (
+      store->db, error,
+      "SELECT record, lines FROM tasks WHERE job = ?1 ORDER BY id LIMIT -1 OFFSET 1",
+      INF_DB_TEXT (array->id_text));
+  InfTaskRecord record;
+  gboolean continues = TRUE;
+
+  while (continues && inf_db_next (&query, INF_DB_INTO (record.rows), INF_DB_INTO (record.lines)))
+    {
+      if (!record.rows)
+        record.rows = g_bytes_new (NULL, 0);
+      continues = func (&record, user_data);
+      g_bytes_unref (record.rows);
+      g_bytes_unref (record.lines);
+    }
+  return !query.has_failed;
 }
 
 /**

@@ -21,6 +21,10 @@ typedef struct
   GBytes *lines; /* or NULL */
 } InfTaskRecord;
 
+/* These return whether to continue. Their first argument is valid only during the call. */
+typedef gboolean (*InfTaskRecordFunc) (const InfTaskRecord *record, gpointer user_data);
+typedef gboolean (*InfTaskValueFunc) (const char *value, gpointer user_data);
+
 /**
  * InfJobRows:
  *
@@ -133,6 +137,11 @@ gboolean inf_job_store_replace_task_values (InfJobStore *store, const InfJob *ar
                                             GError **error);
 gboolean inf_job_store_remove_tasks (InfJobStore *store, const InfJob *array, GError **error);
 GPtrArray *inf_job_store_list_tasks (InfJobStore *store, const InfJob *array, GError **error);
+gboolean inf_job_store_scan_task_values (InfJobStore *store, const InfJob *array,
+                                         InfTaskValueFunc func, gpointer user_data, GError **error);
+gboolean inf_job_store_scan_task_commits (InfJobStore *store, const InfJob *array,
+                                          InfTaskRecordFunc func, gpointer user_data,
+                                          GError **error);
 gboolean inf_job_store_put_run (InfJobStore *store, InfJob *job, InfRun *run, GError **error);
 char *inf_job_store_dup_payer_id (InfJobStore *store, const char *job_id);
 

@@ -2,11 +2,17 @@
 
 #include "common/inf-error.h"
 
+gboolean
+inf_task_query_matches (const InfTaskQuery *query, InfArrayTaskState state)
+{
+  return !*query->state || g_str_equal (query->state, inf_array_task_state_names[state]);
+}
+
 /* Counts the next task, which has @state. Returns: whether the query's function must get it */
 gboolean
 inf_task_query_count (InfTaskQuery *query, InfArrayTaskState state)
 {
-  if (*query->state && !g_str_equal (query->state, inf_array_task_state_names[state]))
+  if (!inf_task_query_matches (query, state))
     return FALSE;
   query->n_matching++;
   return query->n_matching > query->offset && query->n_matching - query->offset <= query->limit;

@@ -24,5 +24,6 @@ typedef struct
   guint n_matching;
 } InfTaskQuery;
 
+gboolean inf_task_query_matches (const InfTaskQuery *query, InfArrayTaskState state);
 gboolean inf_task_query_count (InfTaskQuery *query, InfArrayTaskState state);
 gboolean inf_task_query_check_state (const char *state, GError **error);

@@ -76,9 +76,20 @@ make_queued_row (guint position)
   return (InfTaskRow){ .position = position, .exit_status = -1, .state = INF_ARRAY_TASK_QUEUED };
 }
 
-/* Replaces rows with those in a @record of the journal. Returns whether it is valid. */
+/* Returns the state of a task as the user sees it. The queued tasks of an array that has stopped
+ * will never run. */
+static InfArrayTaskState
+get_shown_state (const InfTaskTable *self, const InfTaskRow *row)
+{
+  if (row->state == INF_ARRAY_TASK_QUEUED && self->job->outcome != INF_JOB_OUTCOME_NONE)
+    return INF_ARRAY_TASK_CANCELLED;
+  return row->state;
+}
+
+/* Replaces rows with those in a @record of the journal. Returns whether it is valid.
+ * @states: (nullable): as for inf_task_table_load_part() */
 static gboolean
-apply (InfTaskTable *self, const InfTaskRecord *record)
+apply (InfTaskTable *self, const InfTaskRecord *record, guint8 *states)
 {
   gsize size_bytes;
   const char *rows = g_bytes_get_data (record->rows, &size_bytes);
@@ -95,15 +106,25 @@ apply (InfTaskTable *self, const InfTaskRecord *record)
 
       line_offset += strlen (line) + 1;
       memcpy (&row, rows + offset, SAVED_ROW_BYTES);
-      if (row.position >= self->n_tasks || row.state > INF_ARRAY_TASK_CANCELLED
-          || row.stop >= INF_N_TASK_STOPS || !g_utf8_validate (line, -1, NULL))
+      if (row.position >= self->n_all_tasks || row.state > INF_ARRAY_TASK_CANCELLED
+          || row.stop >= INF_N_TASK_STOPS)
         return FALSE;
       /* A retry of the array needs no record: it queues what did not succeed in earlier attempts.
        */
-      if (row.state == INF_ARRAY_TASK_DONE || row.attempt == (guint16)self->job->attempt)
-        inf_task_row_set_line (&row, self->lines, line);
-      else
+      gboolean is_current
+          = row.state == INF_ARRAY_TASK_DONE || row.attempt == (guint16)self->job->attempt;
+      if (!is_current)
         row = make_queued_row (row.position);
+      if (states)
+        states[row.position] = get_shown_state (self, &row);
+      if (row.position < self->first_position
+          || row.position - self->first_position >= self->n_tasks)
+        continue;
+      if (!g_utf8_validate (line, -1, NULL))
+        return FALSE;
+      row.position -= self->first_position;
+      if (is_current)
+        inf_task_row_set_line (&row, self->lines, line);
       self->rows[row.position] = row;
     }
   return TRUE;
@@ -120,9 +141,42 @@ read_journal (InfTaskTable *self, const GPtrArray *journal)
   if (has_values && !read_values (self, first->rows))
     return FALSE;
   for (guint i = 1; i < journal->len; i++)
-    if (!apply (self, journal->pdata[i]))
+    if (!apply (self, journal->pdata[i], NULL))
       return FALSE;
   return TRUE;
+}
+
+/* Returns: (transfer full) (nullable): a table whose tasks are all queued, and have no values */
+static InfTaskTable *
+create_table (InfJobStore *store, InfJob *job, guint first_position, guint max_tasks,
+              GError **error)
+{
+  g_auto (InfArrayRange) all = { 0 };
+
+  if (!inf_array_range_parse_or_all (&all, job->spec->array, job->findings->n_tasks, error))
+    return NULL;
+  g_assert (first_position < all.indices->len);
+
+  InfTaskTable *self = g_new0 (InfTaskTable, 1);
+  self->store = inf_job_store_ref (store);
+  self->job = inf_record_ref (job);
+  self->lines = g_string_chunk_new (4096);
+  self->first_position = first_position;
+  self->n_all_tasks = all.indices->len;
+  self->n_tasks = MIN (self->n_all_tasks - first_position, max_tasks);
+  self->range = (InfArrayRange){ g_array_new (FALSE, FALSE, sizeof (guint32)), all.max_running };
+  g_array_append_vals (self->range.indices, &g_array_index (all.indices, guint32, first_position),
+                       self->n_tasks);
+  self->rows = g_new (InfTaskRow, self->n_tasks);
+  for (guint i = 0; i < self->n_tasks; i++)
+    self->rows[i] = make_queued_row (i);
+  return self;
+}
+
+static void
+set_damaged_error (const InfJob *job, GError **error)
+{
+  inf_error_set (error, INF_ERROR_CORRUPT, "the task list of job %s is damaged", job->name);
 }
 
 /**
@@ -138,21 +192,82 @@ inf_task_table_load (InfJobStore *store, InfJob *job, GError **error)
   if (!journal)
     return NULL;
 
-  g_autoptr (InfTaskTable) self = g_new0 (InfTaskTable, 1);
-  self->store = inf_job_store_ref (store);
-  self->job = inf_record_ref (job);
-  self->lines = g_string_chunk_new (4096);
-  if (!inf_array_range_parse_or_all (&self->range, job->spec->array, job->findings->n_tasks, error))
+  g_autoptr (InfTaskTable) self = create_table (store, job, 0, G_MAXUINT, error);
+  if (!self)
     return NULL;
-  self->n_tasks = self->range.indices->len;
-  self->rows = g_new (InfTaskRow, self->n_tasks);
-  for (guint i = 0; i < self->n_tasks; i++)
-    self->rows[i] = make_queued_row (i);
-
   if (read_journal (self, journal))
     return g_steal_pointer (&self);
-  inf_error_set (error, INF_ERROR_CORRUPT, "the task list of job %s is damaged", job->name);
+  set_damaged_error (job, error);
   return NULL;
+}
+
+/* A pass over the journal that fills a part. */
+typedef struct
+{
+  InfTaskTable *table;
+  guint8 *states;
+  guint last_index; /* of the last value that was read */
+  guint n_values;   /* that the table has so far */
+  gboolean is_damaged;
+} Scan;
+
+static gboolean
+scan_value (const char *value, gpointer user_data)
+{
+  Scan *scan = user_data;
+  InfTaskTable *table = scan->table;
+
+  if (!table->values)
+    return FALSE;
+  scan->last_index++;
+  if (scan->last_index == inf_task_table_get_index (table, scan->n_values))
+    {
+      table->values[scan->n_values] = g_string_chunk_insert (table->lines, value);
+      scan->n_values++;
+    }
+  return scan->n_values < table->n_tasks;
+}
+
+static gboolean
+scan_commit (const InfTaskRecord *record, gpointer user_data)
+{
+  Scan *scan = user_data;
+
+  scan->is_damaged = !apply (scan->table, record, scan->states);
+  return !scan->is_damaged;
+}
+
+/**
+ * inf_task_table_load_part:
+ * @first_position: of an existing task
+ * @ret_states: (out caller-allocates) (optional): the #InfArrayTaskState that the user sees, for
+ *   each task of the whole array
+ *
+ * Like inf_task_table_load(), for at most @max_tasks tasks. The table is only for reading.
+ */
+InfTaskTable *
+inf_task_table_load_part (InfJobStore *store, InfJob *job, guint first_position, guint max_tasks,
+                          guint8 *ret_states, GError **error)
+{
+  g_autoptr (InfTaskTable) self = create_table (store, job, first_position, max_tasks, error);
+  Scan scan = { .table = self, .states = ret_states };
+
+  if (!self)
+    return NULL;
+  if (inf_array_has_values (job->spec))
+    self->values = g_new (const char *, self->n_tasks);
+  /* No commit is applied yet, so any row stands for all. */
+  if (ret_states)
+    memset (ret_states, get_shown_state (self, &self->rows[0]), self->n_all_tasks);
+  if (!inf_job_store_scan_task_values (store, job, scan_value, &scan, error)
+      || !inf_job_store_scan_task_commits (store, job, scan_commit, &scan, error))
+    return NULL;
+  if (scan.is_damaged || (self->values && scan.n_values < self->n_tasks))
+    {
+      set_damaged_error (job, error);
+      return NULL;
+    }
+  return g_steal_pointer (&self);
 }
 
 void
@@ -248,7 +363,7 @@ inf_task_table_commit (InfTaskTable *table, GArray *rows, InfJobCommit *outputs,
   gboolean is_saved = outputs
                           ? inf_job_store_commit (table->store, outputs, &record, error)
                           : inf_job_store_append_tasks (table->store, table->job, &record, error);
-  return is_saved && apply (table, &record);
+  return is_saved && apply (table, &record, NULL);
 }
 
 /* Returns: (transfer container): a pointer to each row. The caller may replace some with reports
@@ -261,16 +376,6 @@ inf_task_table_list_rows (const InfTaskTable *table)
   for (guint i = 0; i < table->n_tasks; i++)
     rows[i] = &table->rows[i];
   return rows;
-}
-
-/* Returns the state of a task as the user sees it. The queued tasks of an array that has stopped
- * will never run. */
-static InfArrayTaskState
-get_shown_state (const InfTaskTable *self, const InfTaskRow *row)
-{
-  if (row->state == INF_ARRAY_TASK_QUEUED && self->job->outcome != INF_JOB_OUTCOME_NONE)
-    return INF_ARRAY_TASK_CANCELLED;
-  return row->state;
 }
 
 /* Returns: why a task has failed. It borrows from the arguments, because copying a

@@ -45,7 +45,7 @@ typedef struct
  * @rows: a task is queued until its result is accepted, or it is cancelled
  * @values: (nullable): the file or line of each task
  *
- * The tasks of an array.
+ * The tasks of an array, or a part of them. Positions in a part count from its first task.
  */
 typedef struct
 {
@@ -58,7 +58,9 @@ typedef struct
   InfJobStore *store;
   InfJob *job;
   GBytes *value_bytes;
-  GStringChunk *lines;
+  GStringChunk *lines; /* also has the values of a part */
+  guint first_position;
+  guint n_all_tasks;
 } InfTaskTable;
 
 void inf_task_row_set_line (InfTaskRow *row, GStringChunk *lines, const char *line);
@@ -66,6 +68,8 @@ void inf_task_row_set_line (InfTaskRow *row, GStringChunk *lines, const char *li
 gboolean inf_task_table_create (InfJobStore *store, const InfJob *job, GBytes *values,
                                 GError **error);
 InfTaskTable *inf_task_table_load (InfJobStore *store, InfJob *job, GError **error);
+InfTaskTable *inf_task_table_load_part (InfJobStore *store, InfJob *job, guint first_position,
+                                        guint max_tasks, guint8 *ret_states, GError **error);
 void inf_task_table_free (InfTaskTable *table);
 
 guint inf_task_table_get_index (const InfTaskTable *table, guint position);

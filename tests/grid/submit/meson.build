@@ -3,6 +3,7 @@ subdir('job')
 foreach path : ['run/inf-job-log', 'inputs/inf-job-snapshot',
     'run/inf-job-stdin', 'stage/inf-tree-upload', 'plan/inf-job-fit', 'plan/inf-plan', 'plan/inf-schedule',
     'array/inf-array', 'job/inf-sent-files', 'result/inf-rebase', 'task/inf-task-csv',
+    'task/inf-task-pager',
     'task/inf-job-table', 'inputs/inf-git-objects', 'run/inf-log-answer', 'inf-job-dependencies']
   name = fs.name(path)
   test(name,
