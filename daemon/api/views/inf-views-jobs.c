@@ -204,6 +204,66 @@ count_slots (const GPtrArray *usage)
   return n_slots;
 }
 
+/* The fields that complete_view() sets. A list of jobs usually needs no others, which take most of
+ * the time. */
+static const char *const basic_keys[]
+    = { "id",       "name",          "state",    "condition",     "reason",
+        "cause",    "restart-cause", "progress", "progress-text", "blocked",
+        "hosts",    "elapsed-us",    "array",    "workflow",      "finished-unix",
+        "delivery", "awaits-answer", NULL };
+
+static gboolean
+has_only_basic_keys (const InfRecordType *type)
+{
+  for (guint i = 0; i < type->n_fields; i++)
+    if (!g_strv_contains (basic_keys, type->fields[i].name))
+      return FALSE;
+  return TRUE;
+}
+
+static InfDelivery
+get_delivery_state (InfJob *job)
+{
+  if (inf_job_is_delivery_incomplete (job))
+    return INF_DELIVERY_INCOMPLETE;
+  if (job->delivery.withheld[0] || job->delivery.n_offered > 0)
+    return INF_DELIVERY_WITHHELD;
+  return INF_DELIVERY_COMPLETE;
+}
+
+/* Adds the basic fields to @view, and encodes it. @view cannot be used afterwards. */
+static GVariant *
+complete_view (InfJobView *view, const InfRecordType *type, InfJob *job, const InfJobStatus *status,
+               InfJobState state)
+{
+  g_autofree char **hosts = g_new0 (char *, status->hosts->len + 1);
+  g_autoptr (InfCause) task_error = inf_cause_copy_for_view (job->tasks.counts.error);
+
+  for (guint i = 0; i < status->hosts->len; i++)
+    hosts[i] = ((InfJobHost *)status->hosts->pdata[i])->name;
+  view->id = job->id_text;
+  view->name = job->name;
+  view->state = state;
+  view->condition = status->condition;
+  view->reason = status->reason;
+  view->cause = status->cause;
+  view->restart_cause = status->restart;
+  view->progress = status->program.progress;
+  view->progress_text = status->progress_text;
+  view->is_blocked = status->is_blocked;
+  view->hosts = hosts;
+  view->elapsed_us = status->elapsed_us;
+  view->array = job->tasks.counts;
+  view->array.error = task_error;
+  view->is_array = inf_job_is_array (job);
+  view->workflow = status->program.workflow;
+  view->is_workflow = job->spec->is_workflow;
+  view->finished_unix = job->ended_unix_us;
+  view->delivery = get_delivery_state (job);
+  view->awaits_answer = inf_job_awaits_answer (job);
+  return inf_record_to_variant (type, view);
+}
+
 static GVariant *
 describe_job (InfNode *node, InfJob *job, const InfRecordType *type, GPtrArray *notice_lists)
 {
@@ -215,6 +275,9 @@ describe_job (InfNode *node, InfJob *job, const InfRecordType *type, GPtrArray *
 
   inf_job_status_init (&status, job, g_get_real_time ());
   InfJobState state = get_reported_state (jobs, job);
+  if (has_only_basic_keys (type))
+    return complete_view (&(InfJobView){ 0 }, type, job, &status, state);
+
   gboolean failed = state == INF_JOB_FAILED || state == INF_JOB_CANCELLED;
   /* Only a finished job can have a result, so skip the file system check for others. */
   g_autofree char *result = inf_job_is_finished (job) ? result_dir (node, job) : NULL;
@@ -231,7 +294,6 @@ describe_job (InfNode *node, InfJob *job, const InfRecordType *type, GPtrArray *
   g_autoptr (GPtrArray) last_hosts = inf_job_list_last_hosts (job);
   g_autoptr (GPtrArray) usage = list_usage (job, &status, last_hosts, shares);
   g_autoptr (GPtrArray) costs = list_costs (node, job, shares);
-  g_autofree char **hosts = g_new0 (char *, status.hosts->len + 1);
   g_autoptr (InfSoftwareView) software
       = findings->software
             ? inf_record_from_variant (&inf_software_view_type, findings->software, NULL)
@@ -254,34 +316,20 @@ describe_job (InfNode *node, InfJob *job, const InfRecordType *type, GPtrArray *
   g_autofree char *network = inf_network_use_describe (usage, spec->is_unencrypted);
   g_autofree char *command = format_command (spec);
   g_autofree char *gpu_model = inf_view_dup_gpu_model (job);
-  g_autoptr (InfCause) task_error = inf_cause_copy_for_view (job->tasks.counts.error);
   g_autoptr (InfCause) step_error = inf_cause_copy_for_view (job->tasks.steps.error);
-  InfArrayView tasks = job->tasks.counts;
   InfArrayView steps = job->tasks.steps;
-  tasks.error = task_error;
   steps.error = step_error;
-  const InfJobView view = {
-    .id = job->id_text,
-    .name = job->name,
+  InfJobView view = {
     .program = spec->program,
-    .state = state,
-    .condition = status.condition,
-    .reason = status.reason,
-    .cause = status.cause,
     .remedy = *remedy,
-    .restart_cause = status.restart,
     .failure = failed ? inf_error_code_name (job->error_code) : "",
-    .progress = status.program.progress,
-    .progress_text = status.progress_text,
     .transfer_progress = status.transfer_progress,
-    .is_blocked = status.is_blocked,
     .unusable_hosts = unusable,
     .summary = status.program.summary,
     .answer = status.program.answer,
     .answer_label = status.program.answer_label,
     .exit_status = inf_program_status_get_exit_code (&status.program),
     .n_nodes = spec->nodes > 0 ? spec->nodes : status.hosts->len,
-    .hosts = hosts,
     .usage = usage,
     .network = network,
     .is_unencrypted = spec->is_unencrypted,
@@ -291,7 +339,6 @@ describe_job (InfNode *node, InfJob *job, const InfRecordType *type, GPtrArray *
     .worst_case = job->max_cost_ucredits,
     .paid_until_unix = status.paid_until_unix_us,
     .time_limit_us = spec->time_limit_us,
-    .elapsed_us = status.elapsed_us,
     .kept_us = job->kept_us,
     .earlier_us = job->earlier_us,
     .suspended_us = status.suspended_us,
@@ -301,14 +348,9 @@ describe_job (InfNode *node, InfJob *job, const InfRecordType *type, GPtrArray *
     .prepaid_us = get_prepaid_us (node, job),
     .software = software ? *software : (InfSoftwareView){ 0 },
     .has_software = software != NULL,
-    .array = tasks,
-    .is_array = inf_job_is_array (job),
-    .workflow = status.program.workflow,
-    .is_workflow = spec->is_workflow,
     .steps = steps,
     .submitted_unix = job->submitted_unix_us,
     .started_unix = status.state_times[INF_JOB_RUNNING].began_unix_us,
-    .finished_unix = job->ended_unix_us,
     .state_times = state_times,
     .attempt = job->attempt,
     .checkpoint_unix = job->checkpoint_unix_us,
@@ -325,14 +367,10 @@ describe_job (InfNode *node, InfJob *job, const InfRecordType *type, GPtrArray *
     .submission_text = *submission_text ? submission_text : NULL,
     .unsent_variables = findings->unsent_variables,
     .slurm_job_id = slurm_id,
-    .delivery = inf_job_is_delivery_incomplete (job)               ? INF_DELIVERY_INCOMPLETE
-                : delivery->withheld[0] || delivery->n_offered > 0 ? INF_DELIVERY_WITHHELD
-                                                                   : INF_DELIVERY_COMPLETE,
     .n_delivered = (delivery->copied_to ? delivery->n_copied : 0) + delivery->n_accepted,
     .delivered_bytes
     = (delivery->copied_to ? delivery->copied_bytes : 0) + delivery->accepted_bytes,
     .n_offered = delivery->n_offered,
-    .awaits_answer = inf_job_awaits_answer (job),
     .log_bytes = jobs ? inf_job_queue_get_log_size_bytes (jobs, job) : 0,
     .skipped = findings->skipped,
     .missed_paths = inf_job_is_finished (job) && !job->save_error ? job->misses.paths : NULL,
@@ -359,9 +397,7 @@ describe_job (InfNode *node, InfJob *job, const InfRecordType *type, GPtrArray *
     .memory_limit_bytes = status.resources.memory_limit_bytes,
   };
 
-  for (guint i = 0; i < status.hosts->len; i++)
-    hosts[i] = ((InfJobHost *)status.hosts->pdata[i])->name;
-  return inf_record_to_variant (type, &view);
+  return complete_view (&view, type, job, &status, state);
 }
 
 GVariant *

@@ -82,6 +82,35 @@ test_lists_ranges (NodeFixture *fixture, gconstpointer data)
                           INF_ERROR_INVALID);
 }
 
+/* A short list of keys takes a faster path, which must set the same values. */
+static void
+test_lists_each_field_alone (NodeFixture *fixture, gconstpointer data)
+{
+  g_autofree char *id = submit (fixture, "sum");
+
+  node_fixture_must (fixture, "Jobs1.Cancel", g_variant_new ("(s)", id));
+  for (guint i = 0; i < inf_job_view_type.n_fields; i++)
+    {
+      const char *key = inf_job_view_type.fields[i].name;
+      const char *const keys[][3] = { { key }, { key, "command" } };
+      GVariant *values[2];
+
+      for (guint k = 0; k < 2; k++)
+        {
+          g_autoptr (GVariant) reply = node_fixture_call (
+              fixture, "Jobs1.ListFields", g_variant_new ("(suu^as)", "", 0, 1, keys[k]));
+          g_autoptr (GVariant) jobs = g_variant_get_child_value (reply, 1);
+          g_autoptr (GVariant) job = g_variant_get_child_value (jobs, 0);
+
+          values[k] = g_variant_lookup_value (job, key, NULL)
+                          ?: g_variant_ref_sink (g_variant_new_string ("omitted"));
+        }
+      g_assert_cmpvariant (values[0], values[1]);
+      g_variant_unref (values[0]);
+      g_variant_unref (values[1]);
+    }
+}
+
 static void
 on_unexpected_list (InfOp *op, GVariant *list)
 {
@@ -312,6 +341,7 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   ADD ("lists-ranges", test_lists_ranges);
+  ADD ("lists-each-field-alone", test_lists_each_field_alone);
   ADD ("listing-fails-after-disconnect", test_listing_fails_after_disconnect);
   ADD ("a-spec-can-be-submitted-again", test_a_spec_can_be_submitted_again);
   ADD ("a-spec-with-stdin-is-not-submitted-again", test_a_spec_with_stdin_is_not_submitted_again);
