@@ -560,6 +560,15 @@
       <arg name="job" type="s" direction="in"/>
       <arg name="info" type="a{sv}" direction="out"/>
     </method>
+    <!-- Like Get, but INFO has no "notice-lists", so the reply does not grow with the job's files.
+         OUTPUTS and SIZE count the files and links in its result, and their bytes. -->
+    <method name="GetSummary">
+      <arg name="job" type="s" direction="in"/>
+      <arg name="info" type="a{sv}" direction="out"/>
+      <arg name="has_result" type="b" direction="out"/>
+      <arg name="outputs" type="u" direction="out"/>
+      <arg name="size" type="t" direction="out"/>
+    </method>
     <!-- Returns once the program has stopped on every reachable host. -->
     <method name="Cancel">
       <arg name="job" type="s" direction="in"/>

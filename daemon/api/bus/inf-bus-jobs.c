@@ -211,6 +211,7 @@ static const InfBusMethod methods[] = {
   { "ListFields", G_CALLBACK (inf_ops_list_job_fields), INF_BUS_LARGE_OP },
   { "GetSpec", G_CALLBACK (handle_get_spec) },
   { "Get", G_CALLBACK (inf_ops_get_job) },
+  { "GetSummary", G_CALLBACK (inf_ops_summarize_job), INF_BUS_OP },
   { "GetStandby", G_CALLBACK (inf_view_describe_standby) },
   { "Cancel", G_CALLBACK (inf_ops_cancel_job), INF_BUS_OP },
   { "Extend", G_CALLBACK (inf_ops_extend_job), INF_BUS_OP },

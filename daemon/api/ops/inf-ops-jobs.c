@@ -27,6 +27,7 @@
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "libinfinity/spec/inf-host-slots.h"
 #include "libinfinity/spec/inf-job-name.h"
+#include "results/inf-result-index.h"
 #include "results/inf-result-merger.h"
 #include "results/inf-result-path.h"
 
@@ -505,6 +506,42 @@ inf_ops_get_job (InfNode *node, const char *text, GError **error)
   g_autoptr (InfJob) job = inf_ops_find_job (node, text, error);
 
   return job ? inf_view_describe_job_in_full (node, job) : NULL;
+}
+
+typedef struct
+{
+  const char *name;
+  GVariant *info;
+} Summary;
+
+/* A job has no result until it ends, and the user may remove or damage it. */
+static gboolean
+count_outputs (InfOp *op, GError **error)
+{
+  const Summary *summary = op->data;
+  g_autoptr (InfResultIndex) index
+      = inf_result_index_open (inf_node_get_storage (op->node)->results, summary->name, NULL);
+  const InfResultTotals totals
+      = index ? inf_result_index_get_totals (index) : (InfResultTotals){ 0 };
+
+  return inf_op_set_value (op, g_variant_new ("(@a{sv}but)", summary->info, index != NULL,
+                                              (guint32)totals.n_outputs, totals.size_bytes));
+}
+
+void
+inf_ops_summarize_job (InfOp *op, const char *text, GError **error)
+{
+  g_autoptr (InfJob) job = inf_ops_find_job (op->node, text, error);
+
+  if (!job)
+    return;
+  GVariant *info = g_variant_ref_sink (inf_view_describe_job (op->node, job));
+  const Summary summary = {
+    .name = inf_op_own (op, g_strdup (job->name), g_free),
+    .info = inf_op_own (op, info, (GDestroyNotify)g_variant_unref),
+  };
+  inf_op_set_data (op, &summary, sizeof summary);
+  inf_op_run_in_thread (op, count_outputs, NULL);
 }
 
 typedef struct

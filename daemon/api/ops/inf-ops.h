@@ -84,6 +84,7 @@ void inf_ops_submit (InfOp *op, InfJobSpec *spec, InfJobStdin *in, gboolean need
                      const char *copy_id, InfDescribeJobFunc describe, GError **error);
 InfJob *inf_ops_find_job (InfNode *node, const char *text, GError **error);
 GVariant *inf_ops_get_job (InfNode *node, const char *text, GError **error);
+void inf_ops_summarize_job (InfOp *op, const char *text, GError **error);
 void inf_ops_list_jobs (InfOp *op, const char *filter, GError **error);
 void inf_ops_list_job_fields (InfOp *op, const char *filter, guint offset, guint limit,
                               const char *const *keys, GError **error);
