@@ -46,8 +46,19 @@ extern InfListOptions inf_list_options;
 /* For commands that have no other options. */
 extern const GOptionEntry inf_list_entries[], inf_json_entries[];
 
+/* Prints a list whose rows arrive in pages, in the format selected by the listing options. */
+typedef struct _InfListPrinter InfListPrinter;
+
+InfListPrinter *inf_list_printer_new (const InfColumn *columns, const char *id_key, GError **error);
+void inf_list_printer_free (InfListPrinter *self);
+void inf_list_printer_add (InfListPrinter *self, GVariant *rows);
+gboolean inf_list_printer_flush (InfListPrinter *self);
+void inf_list_printer_finish (InfListPrinter *self, const char *empty_text);
+
 gboolean inf_list_begin (const InfColumn *columns, int *ret_status, GError **error);
 int inf_list_print (const InfColumn *columns, const char *id_key, GVariant *rows,
                     const char *empty_text, GError **error);
 int inf_list_print_record (const InfColumn *columns, GVariant *row);
 void inf_list_print_section (const InfColumn *columns, const GPtrArray *rows);
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfListPrinter, inf_list_printer_free)

@@ -22,6 +22,16 @@ typedef struct
   gpointer record;           /* NULL without a type, or if the row is invalid */
 } Row;
 
+struct _InfTable
+{
+  const InfColumn *all;
+  GPtrArray *columns; /* the selected ones */
+  gboolean are_named; /* whether the user has chosen the columns, and so wants all of each */
+  GPtrArray *lines;   /* the cells of each line of the next page */
+  gsize width;
+  gsize *widths; /* of each column's widest cell so far, or 0 if it does not fit; at first NULL */
+};
+
 const InfRecordType *
 inf_table_get_row_type (const InfColumn *columns)
 {
@@ -381,30 +391,77 @@ row_cells (const InfColumn *all, GPtrArray *columns, GVariant *rows, gsize index
   return cells;
 }
 
-/* @are_named: whether the user has chosen the columns, and so wants all of each */
 static char *
-render_lines (GPtrArray *columns, const GPtrArray *lines, gsize width, gboolean are_named)
+render_lines (InfTable *self, const GPtrArray *lines)
 {
-  g_autofree gsize *widths = g_new0 (gsize, columns->len);
-  guint max_names = are_named ? G_MAXUINT : INF_DISPLAY_MAX_NAMES;
+  GPtrArray *columns = self->columns;
+  gboolean is_first_page = !self->widths;
+  guint max_names = self->are_named ? G_MAXUINT : INF_DISPLAY_MAX_NAMES;
   GString *out = g_string_new (NULL);
 
+  if (is_first_page)
+    self->widths = g_new0 (gsize, columns->len);
   for (guint i = 0; i < lines->len; i++)
     for (guint j = 0; j < columns->len; j++)
       {
         char **cells = g_ptr_array_index (lines, i);
         gsize cell_width = measure_cell (columns->pdata[j], cells[j], max_names);
 
-        widths[j] = MAX (widths[j], cell_width);
+        if (is_first_page || self->widths[j] > 0)
+          self->widths[j] = MAX (self->widths[j], cell_width);
       }
-  if (width && !are_named)
-    drop_columns (columns, widths, width);
-  if (width)
-    shrink (columns, widths, width);
+  if (is_first_page && self->width && !self->are_named)
+    drop_columns (columns, self->widths, self->width);
+  g_autofree gsize *widths = g_memdup2 (self->widths, columns->len * sizeof (gsize));
+  if (self->width)
+    shrink (columns, widths, self->width);
 
   for (guint i = 0; i < lines->len; i++)
     append_line (out, columns, g_ptr_array_index (lines, i), widths, max_names);
   return g_string_free (out, FALSE);
+}
+
+/* The arguments are as for inf_table_render(). */
+InfTable *
+inf_table_new (const InfColumn *columns, const char *selection, gsize width, GError **error)
+{
+  GPtrArray *selected = select_columns (columns, selection, error);
+
+  if (!selected)
+    return NULL;
+  InfTable *self = g_new (InfTable, 1);
+  *self = (InfTable){ columns, selected, .are_named = selection != NULL, .width = width };
+  self->lines = g_ptr_array_new_with_free_func ((GDestroyNotify)g_strfreev);
+  g_ptr_array_add (self->lines, title_cells (selected));
+  return self;
+}
+
+void
+inf_table_free (InfTable *self)
+{
+  g_ptr_array_unref (self->columns);
+  g_ptr_array_unref (self->lines);
+  g_free (self->widths);
+  g_free (self);
+}
+
+void
+inf_table_add_rows (InfTable *self, GVariant *rows)
+{
+  for (gsize i = 0; i < g_variant_n_children (rows); i++)
+    g_ptr_array_add (self->lines, row_cells (self->all, self->columns, rows, i));
+}
+
+/* The first page has the header, and decides which columns fit. Later ones only widen them.
+ *
+ * Returns: (transfer full): the rows that were added since the last call, escaped for a terminal */
+char *
+inf_table_render_page (InfTable *self)
+{
+  char *text = render_lines (self, self->lines);
+
+  g_ptr_array_set_size (self->lines, 0);
+  return text;
 }
 
 /**
@@ -421,15 +478,12 @@ inf_table_render (const InfColumn *columns, GVariant *rows, const char *selectio
                   GError **error)
 {
   G_GNUC_UNUSED g_autoptr (GVariant) owned = g_variant_ref_sink (rows);
-  g_autoptr (GPtrArray) selected = select_columns (columns, selection, error);
-  g_autoptr (GPtrArray) lines = g_ptr_array_new_with_free_func ((GDestroyNotify)g_strfreev);
+  g_autoptr (InfTable) table = inf_table_new (columns, selection, width, error);
 
-  if (!selected)
+  if (!table)
     return NULL;
-  g_ptr_array_add (lines, title_cells (selected));
-  for (gsize i = 0; i < g_variant_n_children (rows); i++)
-    g_ptr_array_add (lines, row_cells (columns, selected, rows, i));
-  return render_lines (selected, lines, width, selection != NULL);
+  inf_table_add_rows (table, rows);
+  return inf_table_render_page (table);
 }
 
 /**
@@ -441,9 +495,9 @@ inf_table_render (const InfColumn *columns, GVariant *rows, const char *selectio
 char *
 inf_table_render_cells (const InfColumn *columns, const GPtrArray *rows, gsize width)
 {
-  g_autoptr (GPtrArray) selected = select_columns (columns, NULL, NULL);
+  g_autoptr (InfTable) table = inf_table_new (columns, NULL, width, NULL);
 
-  return render_lines (selected, rows, width, FALSE);
+  return render_lines (table, rows);
 }
 
 /**

@@ -60,6 +60,15 @@ typedef struct
   const InfRecordType *row_type;
 } InfColumn;
 
+/* A table whose rows arrive in pages. */
+typedef struct _InfTable InfTable;
+
+InfTable *inf_table_new (const InfColumn *columns, const char *selection, gsize width,
+                         GError **error);
+void inf_table_free (InfTable *self);
+void inf_table_add_rows (InfTable *self, GVariant *rows);
+char *inf_table_render_page (InfTable *self);
+
 const InfRecordType *inf_table_get_row_type (const InfColumn *columns);
 char *inf_table_render (const InfColumn *columns, GVariant *rows, const char *selection,
                         gsize width, GError **error);
@@ -67,3 +76,5 @@ char *inf_table_render_cells (const InfColumn *columns, const GPtrArray *rows, g
 char *inf_table_format_value (InfCell cell, GVariant *value);
 char *inf_table_get_text (const InfColumn *columns, const char *key, GVariant *row);
 char *inf_table_render_record (const InfColumn *columns, GVariant *row);
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfTable, inf_table_free)

@@ -114,11 +114,27 @@ warn_of_undelivered (InfDBusJobs1 *jobs, GError **error)
   return TRUE;
 }
 
+/* Returns: (nullable): as in #InfJobListing */
+static const char *const *
+choose_keys (void)
+{
+  static const char *const quiet_keys[] = { "id", "name", "condition", NULL };
+
+  if (inf_list_options.is_json || inf_list_options.columns)
+    return NULL;
+  return inf_list_options.is_quiet ? quiet_keys : inf_job_main_keys;
+}
+
+static void
+add_page (GVariant *jobs, gpointer printer)
+{
+  inf_list_printer_add (printer, jobs);
+}
+
 static int
 run_rows (char **arguments, GError **error)
 {
   const char *filter = choose_filter (error);
-  g_autoptr (GVariant) list = NULL;
   InfDBusJobs1 *jobs;
   int status;
 
@@ -128,12 +144,13 @@ run_rows (char **arguments, GError **error)
     return inf_remote_call_list (INF_REMOTE_JOBS, error);
   if (!inf_list_begin (inf_job_columns, &status, error))
     return status;
+  g_autoptr (InfListPrinter) printer = inf_list_printer_new (inf_job_columns, "id", error);
+  if (!printer)
+    return INF_EXIT_USAGE;
   jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
-  gboolean needs_all_keys = inf_list_options.is_json || inf_list_options.columns;
-  const InfJobListing listing = { filter, .keys = needs_all_keys ? NULL : inf_job_main_keys,
-                                  .condition = selects_condition () ? opt_state : NULL };
-  list = jobs ? inf_job_listing_fetch (jobs, &listing, error) : NULL;
-  if (!list)
+  const InfJobListing listing
+      = { filter, .keys = choose_keys (), .condition = selects_condition () ? opt_state : NULL };
+  if (!jobs || !inf_job_listing_read (jobs, &listing, add_page, printer, error))
     return INF_EXIT_FAILURE;
 
   gboolean is_for_script = inf_list_options.is_quiet || inf_list_options.is_json;
@@ -142,32 +159,29 @@ run_rows (char **arguments, GError **error)
   g_autofree char *advice = standby ? inf_standby_text_format (standby) : NULL;
   if (absence)
     inf_terminal_message ("%s", absence);
-  status = inf_list_print (inf_job_columns, "id", list,
-                           opt_all     ? "This node has no jobs."
-                           : opt_state ? "No jobs are in that state."
-                                       : "No active jobs. Use --all to include finished jobs.",
-                           error);
-  if (status == INF_EXIT_SUCCESS && advice)
+  inf_list_printer_finish (printer, opt_all ? "This node has no jobs."
+                                    : opt_state
+                                        ? "No jobs are in that state."
+                                        : "No active jobs. Use --all to include finished jobs.");
+  if (advice)
     {
       inf_terminal_flush ();
       inf_terminal_message ("%s", advice);
     }
-  if (status != INF_EXIT_SUCCESS || opt_all || opt_state || is_for_script)
-    return status;
+  if (opt_all || opt_state || is_for_script)
+    return INF_EXIT_SUCCESS;
   return warn_of_undelivered (jobs, error) ? INF_EXIT_SUCCESS : INF_EXIT_FAILURE;
 }
 
-/* Returns NULL if the job has no result yet, or if that was removed. */
-static InfResultView *
-fetch_result (const InfJobView *job)
+static int
+show_json (InfDBusJobs1 *jobs, const char *name, GError **error)
 {
-  InfDBusResults1 *results = inf_client_get_results (inf_daemon_connection_open (NULL), NULL);
   g_autoptr (GVariant) reply = NULL;
 
-  if (!results || !*job->result || !g_file_test (job->result, G_FILE_TEST_IS_DIR)
-      || !inf_dbus_results1_call_get_sync (results, job->name, &reply, NULL, NULL))
-    return NULL;
-  return inf_record_from_variant (&inf_result_view_type, reply, NULL);
+  if (!inf_dbus_jobs1_call_get_sync (jobs, name, &reply, NULL, error))
+    return INF_EXIT_FAILURE;
+  g_autoptr (InfJobView) job = inf_record_from_variant (&inf_job_view_type, reply, error);
+  return job ? inf_list_print_record (inf_job_columns, reply) : INF_EXIT_FAILURE;
 }
 
 static int
@@ -176,16 +190,20 @@ run_show (char **arguments, GError **error)
   g_autoptr (GVariant) reply = NULL;
   InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
   g_autofree char *name = jobs ? inf_job_listing_choose_job (arguments[0], error) : NULL;
+  InfOutputTotals outputs;
+  gboolean has_result;
 
-  if (!name || !inf_dbus_jobs1_call_get_sync (jobs, name, &reply, NULL, error))
+  if (!name)
+    return INF_EXIT_FAILURE;
+  if (inf_list_options.is_json)
+    return show_json (jobs, name, error);
+  if (!inf_dbus_jobs1_call_get_summary_sync (jobs, name, &reply, &has_result, &outputs.n_files,
+                                             &outputs.size_bytes, NULL, error))
     return INF_EXIT_FAILURE;
   g_autoptr (InfJobView) job = inf_record_from_variant (&inf_job_view_type, reply, error);
   if (!job)
     return INF_EXIT_FAILURE;
-  if (inf_list_options.is_json)
-    return inf_list_print_record (inf_job_columns, reply);
-  g_autoptr (InfResultView) result = fetch_result (job);
-  inf_job_report_details (job, result);
+  inf_job_report_details (job, has_result && *job->result ? &outputs : NULL);
   return INF_EXIT_SUCCESS;
 }
 
@@ -832,7 +850,7 @@ run_retry (char **arguments, GError **error)
 static int
 remove_old (InfDBusJobs1 *jobs, gint64 before_unix_us, GError **error)
 {
-  static const char *const keys[] = { "id", "state", "finished-unix", NULL };
+  static const char *const keys[] = { "id", "name", "state", "finished-unix", NULL };
   g_autoptr (GVariant) list
       = inf_job_listing_fetch (jobs, &(InfJobListing){ "", .keys = keys }, error);
   g_autoptr (GPtrArray) all

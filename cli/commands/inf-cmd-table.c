@@ -11,6 +11,8 @@
 
 #include <unistd.h>
 
+#define TASKS_PER_PAGE 1000
+
 static gboolean opt_failed;
 static gboolean opt_csv;
 static char *opt_sort;
@@ -28,6 +30,38 @@ print_task_table (InfDBusJobs1 *jobs, const char *name, const char *state, GErro
     return FALSE;
   inf_terminal_write (g_bytes_get_data (csv, NULL), g_bytes_get_size (csv));
   return TRUE;
+}
+
+/* Prints each page as it arrives. */
+static int
+print_tasks (InfDBusJobs1 *jobs, const char *name, const char *state, GError **error)
+{
+  g_autoptr (InfListPrinter) printer
+      = inf_list_printer_new (inf_array_task_columns, "index", error);
+  guint offset = 0;
+  guint total = 0;
+
+  if (!printer)
+    return INF_EXIT_USAGE;
+  do
+    {
+      g_autoptr (GVariant) page = NULL;
+
+      if (!inf_dbus_jobs1_call_list_array_tasks_sync (jobs, name, state, offset, TASKS_PER_PAGE,
+                                                      &total, &page, NULL, error))
+        return INF_EXIT_FAILURE;
+      if (g_variant_n_children (page) == 0)
+        break;
+      offset += (guint)g_variant_n_children (page);
+      inf_list_printer_add (printer, page);
+      /* The reader may have gone, as in "| head". The error is reported at exit. */
+      if (!inf_list_printer_flush (printer))
+        return INF_EXIT_FAILURE;
+    }
+  while (offset < total);
+  inf_list_printer_finish (printer, opt_failed ? "No task has failed."
+                                               : "No tasks are recorded for this job.");
+  return INF_EXIT_SUCCESS;
 }
 
 static int
@@ -48,12 +82,7 @@ run_tasks (char **arguments, GError **error)
     return INF_EXIT_FAILURE;
   if (opt_csv)
     return print_task_table (jobs, name, state, error) ? INF_EXIT_SUCCESS : INF_EXIT_FAILURE;
-
-  g_autoptr (GVariant) rows = inf_job_listing_fetch (jobs, &(InfJobListing){ state, name }, error);
-  const char *if_empty = opt_failed ? "No task has failed." : "No tasks are recorded for this job.";
-
-  return rows ? inf_list_print (inf_array_task_columns, "index", rows, if_empty, error)
-              : INF_EXIT_FAILURE;
+  return print_tasks (jobs, name, state, error);
 }
 
 static InfSheetFormat

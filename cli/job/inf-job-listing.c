@@ -22,10 +22,6 @@ static gboolean
 fetch_page (InfDBusJobs1 *jobs, const InfJobListing *listing, guint offset, guint32 *ret_total,
             GVariant **ret_rows, GError **error)
 {
-  if (listing->array)
-    return inf_dbus_jobs1_call_list_array_tasks_sync (jobs, listing->array, listing->filter, offset,
-                                                      ROWS_PER_PAGE, ret_total, ret_rows, NULL,
-                                                      error);
   if (listing->keys)
     return inf_dbus_jobs1_call_list_fields_sync (jobs, listing->filter, offset, ROWS_PER_PAGE,
                                                  listing->keys, ret_total, ret_rows, NULL, error);
@@ -35,12 +31,56 @@ fetch_page (InfDBusJobs1 *jobs, const InfJobListing *listing, guint offset, guin
 
 /* A job that is submitted between two pages shifts the others, so one of them comes twice. */
 static gboolean
-is_repeated (GVariant *row, GHashTable *seen_ids)
+is_repeated (GVariant *row, GHashTable *seen_names)
 {
   /* g_variant_lookup() would serialize the row, which is then slower to read. */
-  g_autoptr (GVariant) id = g_variant_lookup_value (row, "id", G_VARIANT_TYPE_STRING);
+  g_autoptr (GVariant) name = g_variant_lookup_value (row, "name", G_VARIANT_TYPE_STRING);
 
-  return id && !g_hash_table_add (seen_ids, g_variant_dup_string (id, NULL));
+  return name && !g_hash_table_add (seen_names, g_variant_dup_string (name, NULL));
+}
+
+/* Calls @func with each page of the list. */
+gboolean
+inf_job_listing_read (InfDBusJobs1 *jobs, const InfJobListing *listing, InfJobPageFunc func,
+                      gpointer user_data, GError **error)
+{
+  g_autoptr (InfProgress) progress = inf_progress_new_delayed ();
+  g_autoptr (GHashTable) seen_names = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  guint32 total = 0;
+
+  for (guint32 offset = 0; offset == 0 || offset < total;)
+    {
+      g_auto (GVariantBuilder) builder = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
+      g_autoptr (GVariant) part = NULL;
+
+      if (!fetch_page (jobs, listing, offset, &total, &part, error))
+        return FALSE;
+      gsize n_rows = g_variant_n_children (part);
+      for (gsize i = 0; i < n_rows; i++)
+        {
+          g_autoptr (GVariant) job = g_variant_get_child_value (part, i);
+          if (is_selected (listing, job) && !is_repeated (job, seen_names))
+            g_variant_builder_add_value (&builder, job);
+        }
+      g_autoptr (GVariant) page = g_variant_ref_sink (g_variant_builder_end (&builder));
+      func (page, user_data);
+      if (n_rows == 0)
+        break;
+      offset += (guint32)n_rows;
+      inf_progress_count (progress, "Listing", offset, total);
+    }
+  return TRUE;
+}
+
+static void
+collect_page (GVariant *jobs, gpointer builder)
+{
+  for (gsize i = 0; i < g_variant_n_children (jobs); i++)
+    {
+      g_autoptr (GVariant) job = g_variant_get_child_value (jobs, i);
+
+      g_variant_builder_add_value (builder, job);
+    }
 }
 
 /* Returns: (transfer full) (nullable): an `aa{sv}` */
@@ -48,28 +88,9 @@ GVariant *
 inf_job_listing_fetch (InfDBusJobs1 *jobs, const InfJobListing *listing, GError **error)
 {
   g_auto (GVariantBuilder) builder = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
-  g_autoptr (InfProgress) progress = inf_progress_new_delayed ();
-  g_autoptr (GHashTable) seen_ids = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
-  guint32 total = 0;
 
-  for (guint32 offset = 0; offset == 0 || offset < total;)
-    {
-      g_autoptr (GVariant) part = NULL;
-
-      if (!fetch_page (jobs, listing, offset, &total, &part, error))
-        return NULL;
-      gsize n_rows = g_variant_n_children (part);
-      for (gsize i = 0; i < n_rows; i++)
-        {
-          g_autoptr (GVariant) job = g_variant_get_child_value (part, i);
-          if (is_selected (listing, job) && !is_repeated (job, seen_ids))
-            g_variant_builder_add_value (&builder, job);
-        }
-      if (n_rows == 0)
-        break;
-      offset += (guint32)n_rows;
-      inf_progress_count (progress, "Listing", offset, total);
-    }
+  if (!inf_job_listing_read (jobs, listing, collect_page, &builder, error))
+    return NULL;
   return g_variant_ref_sink (g_variant_builder_end (&builder));
 }
 

@@ -145,7 +145,8 @@ format_note (gconstpointer record)
 
   if (inf_cause_is (next, INF_CAUSE_AWAITING_JOB))
     return g_strdup_printf ("after %s", next->other);
-  if (!inf_cause_is (next, INF_CAUSE_SLOTS_HELD) || ((const InfJobView *)record)->finished_unix)
+  if (!inf_cause_is (next, INF_CAUSE_SLOTS_HELD)
+      || ((const InfJobView *)record)->state >= INF_JOB_SAVING)
     return format_reason (record);
   if (next->time_unix_us == 0)
     return g_strdup_printf ("after %s's %s, which is suspended", next->other, next->program);
@@ -225,12 +226,11 @@ const InfColumn inf_job_columns[] = {
   { .row_type = &inf_job_view_type },
 };
 
-/* The fields from which the id and the columns that are not extra are made. */
+/* The fields from which the columns that are not extra are made. Each costs time in long lists. */
 const char *const inf_job_main_keys[]
-    = { "id",       "name",          "state",    "condition",     "reason",
-        "cause",    "restart-cause", "progress", "progress-text", "blocked",
-        "hosts",    "elapsed-us",    "array",    "workflow",      "finished-unix",
-        "delivery", "awaits-answer", NULL };
+    = { "name",     "state",         "condition",     "reason", "cause",      "restart-cause",
+        "progress", "progress-text", "blocked",       "hosts",  "elapsed-us", "array",
+        "workflow", "delivery",      "awaits-answer", NULL };
 
 static const InfColumn detail_columns[] = {
   { "id", "ID", INF_CELL_TEXT },
@@ -439,17 +439,14 @@ format_gpus (const InfJobView *job)
 }
 
 static char *
-format_outputs (const InfJobView *job, const InfResultView *result)
+format_outputs (const InfJobView *job, const InfOutputTotals *outputs)
 {
   g_autofree char *kept_in = inf_display_path (job->result);
-  guint n_files = result->outputs->len;
-  guint64 size_bytes = 0;
+  guint n_files = outputs->n_files;
 
   if (n_files == 0)
     return g_strdup ("none");
-  for (guint i = 0; i < n_files; i++)
-    size_bytes += ((InfOutputFileView *)result->outputs->pdata[i])->size_bytes;
-  g_autofree char *all = inf_job_report_describe_files (n_files, size_bytes);
+  g_autofree char *all = inf_job_report_describe_files (n_files, outputs->size_bytes);
   g_autofree char *folders
       = inf_display_paths ((const char *const *)job->output_folders, job->n_output_folders);
   bool is_copied
@@ -539,9 +536,9 @@ print_notices (const InfJobView *job)
 }
 
 /* Prints what the job ran and used. Its warnings, its other properties and the hosts of all its
- * attempts follow. @result may be %NULL. */
+ * attempts follow. @outputs may be %NULL. */
 void
-inf_job_report_details (const InfJobView *job, const InfResultView *result)
+inf_job_report_details (const InfJobView *job, const InfOutputTotals *outputs)
 {
   g_autofree char *hint = inf_remedy_hint_for_job (job);
   g_autoptr (GPtrArray) hosts = inf_record_list_new ();
@@ -560,7 +557,7 @@ inf_job_report_details (const InfJobView *job, const InfResultView *result)
   print_field ("CPU:", format_cpu (job));
   print_field ("Memory:", format_memory (job));
   print_field ("GPUs:", format_gpus (job));
-  print_field ("Outputs:", result ? format_outputs (job, result) : NULL);
+  print_field ("Outputs:", outputs ? format_outputs (job, outputs) : NULL);
   print_field ("Outside:", format_offered (job));
   print_notices (job);
   for (guint i = 0; i < job->usage->len; i++)

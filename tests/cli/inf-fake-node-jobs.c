@@ -203,6 +203,16 @@ on_get_job (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, const char *j
 }
 
 static gboolean
+on_get_summary (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, const char *job,
+                InfFakeNode *fake)
+{
+  if (!fake->job)
+    return on_get_job (jobs, invocation, job, fake);
+  inf_dbus_jobs1_complete_get_summary (jobs, invocation, fake->job, FALSE, 0, 0);
+  return TRUE;
+}
+
+static gboolean
 on_cancel (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, const char *job,
            InfFakeNode *fake)
 {
@@ -236,6 +246,12 @@ static gboolean
 on_list_array_tasks (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, const char *job,
                      const char *state, guint offset, guint limit, InfFakeNode *fake)
 {
+  if (g_str_equal (job, "removed") && offset == 2)
+    {
+      g_dbus_method_invocation_return_error (invocation, INF_ERROR, INF_ERROR_NOT_FOUND,
+                                             "no such job");
+      return TRUE;
+    }
   inf_dbus_jobs1_complete_list_array_tasks (
       jobs, invocation, 3,
       g_variant_new_parsed (
@@ -281,6 +297,7 @@ inf_fake_node_connect_jobs (InfFakeNode *fake)
     { fake->jobs, "handle-list-range", G_CALLBACK (on_list_job_range) },
     { fake->jobs, "handle-list-fields", G_CALLBACK (on_list_job_fields) },
     { fake->jobs, "handle-get", G_CALLBACK (on_get_job) },
+    { fake->jobs, "handle-get-summary", G_CALLBACK (on_get_summary) },
     { fake->jobs, "handle-cancel", G_CALLBACK (on_cancel) },
     { fake->jobs, "handle-list-array-tasks", G_CALLBACK (on_list_array_tasks) },
     { fake->jobs, "handle-read-task-log", G_CALLBACK (on_read_task_log) },

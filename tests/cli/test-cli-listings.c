@@ -220,9 +220,11 @@ test_jobs_are_paged (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfCliRun) run = NULL;
 
-  inf_fake_node_take (&fixture->fake->job_list,
-                      g_variant_new_parsed ("[{'id': <'a'>}, {'id': <'b'>}, {'id': <'b'>},"
-                                            " {'id': <'c'>}, {'id': <'d'>}, {'id': <'e'>}]"));
+  inf_fake_node_take (
+      &fixture->fake->job_list,
+      g_variant_new_parsed ("[{'id': <'a'>, 'name': <'1'>}, {'id': <'b'>, 'name': <'2'>},"
+                            " {'id': <'b'>, 'name': <'2'>}, {'id': <'c'>, 'name': <'3'>},"
+                            " {'id': <'d'>, 'name': <'4'>}, {'id': <'e'>, 'name': <'5'>}]"));
   run = inf_cli_run (fixture->dir, "jobs", "--all", "--quiet", NULL);
   g_assert_cmpstr (run->out->str, ==, "a\nb\nc\nd\ne\n");
   g_assert_true (inf_fake_node_was_called (fixture->fake, "ListRange “” 4"));
@@ -284,6 +286,30 @@ test_jobs (Fixture *fixture, gconstpointer data)
   json = inf_cli_run (fixture->dir, "jobs", "--json", NULL);
   node = parse (json->out->str);
   g_assert_cmpuint (json_array_get_length (json_node_get_array (node)), ==, 1);
+}
+
+/* The fake node has three pages of one task each. */
+static void
+test_tasks_in_pages (Fixture *fixture, gconstpointer data)
+{
+  g_autoptr (InfCliRun) text
+      = inf_cli_run (fixture->dir, "job", "tasks", "--failed", "sum-1", NULL);
+  g_auto (GStrv) lines = g_strsplit (text->out->str, "\n", -1);
+  g_assert_cmpuint (g_strv_length (lines), ==, 5);
+  g_assert_true (g_str_has_prefix (lines[0], "INDEX  STATE "));
+  g_assert_true (g_str_has_prefix (lines[3], "    9  failed "));
+
+  g_autoptr (InfCliRun) json
+      = inf_cli_run (fixture->dir, "job", "tasks", "--failed", "--json", "sum-1", NULL);
+  g_autoptr (JsonNode) array = json_from_string (json->out->str, NULL);
+  g_assert_cmpuint (json_array_get_length (json_node_get_array (array)), ==, 3);
+
+  /* The last page of this job fails, after the others have been printed. */
+  g_autoptr (InfCliRun) cut
+      = inf_cli_run (fixture->dir, "job", "tasks", "--failed", "--json", "removed", NULL);
+  g_assert_cmpint (cut->status, !=, 0);
+  inf_cli_assert_contains (cut->out->str, "\"index\" : 8");
+  g_assert_null (strchr (cut->out->str, ']'));
 }
 
 static void
@@ -528,6 +554,7 @@ main (int argc, char **argv)
   ADD ("jobs", test_jobs);
   ADD ("jobs-of-older-daemon", test_jobs_of_older_daemon);
   ADD ("old-job-is-gone", test_old_job_is_gone);
+  ADD ("tasks-in-pages", test_tasks_in_pages);
   ADD ("job-show", test_job_show);
   ADD ("leases", test_leases);
   ADD ("invalid-record-fails", test_invalid_record_fails);

@@ -168,6 +168,33 @@ test_long_lists (void)
   g_assert_cmpuint (g_strv_length (lines), ==, 20002);
 }
 
+static void
+test_later_pages_only_widen (void)
+{
+  static const InfColumn ranked[] = {
+    { "name", "NAME", INF_CELL_TEXT },
+    { "host", "HOST", INF_CELL_TEXT, .rank = 1 },
+    { "note", "NOTE", INF_CELL_TEXT },
+    { NULL },
+  };
+  static const char *const pages[][2] = {
+    { "[{'name': <'a'>, 'host': <'a-host-with-a-long-name'>, 'note': <'x'>}]",
+      "NAME  NOTE\na     x\n" },
+    { "[{'name': <'longer'>, 'host': <'oak'>, 'note': <'y'>}]", "longer  y\n" },
+    { "[{'name': <'b'>, 'host': <'oak'>, 'note': <'z'>}]", "b       z\n" },
+  };
+  g_autoptr (InfTable) table = inf_table_new (ranked, NULL, 20, NULL);
+
+  for (guint i = 0; i < G_N_ELEMENTS (pages); i++)
+    {
+      g_autoptr (GVariant) rows = make_rows (pages[i][0]);
+
+      inf_table_add_rows (table, rows);
+      g_autofree char *text = inf_table_render_page (table);
+      g_assert_cmpstr (text, ==, pages[i][1]);
+    }
+}
+
 int
 main (int argc, char **argv)
 {
@@ -181,6 +208,7 @@ main (int argc, char **argv)
                    test_survives_missing_and_wrong_values);
   g_test_add_func ("/table/makes-cells-safe", test_makes_cells_safe);
   g_test_add_func ("/table/records-omit-empty-fields", test_records_omit_empty_fields);
+  g_test_add_func ("/table/later-pages-only-widen", test_later_pages_only_widen);
   g_test_add_func ("/table/long-lists", test_long_lists);
   g_test_add_func ("/table/selects-columns-by-header", test_selects_columns_by_header);
   return g_test_run ();
