@@ -1,4 +1,5 @@
 #include "daemon/api/bus/inf-bus-views.h"
+#include "daemon/node/inf-heap-trimmer.h"
 #include "daemon/node/inf-invite-file.h"
 #include "daemon/node/inf-state.h"
 #include "daemon/node/inf-update-watch.h"
@@ -29,6 +30,7 @@
 
 #define OWN_NICE 10
 #define RESTART_POLL_MS 1000
+#define TRIM_INTERVAL_US (15 * G_TIME_SPAN_SECOND)
 /* The exit status for errors that a restart cannot fix. The systemd units do not restart on it. */
 #define EXIT_NO_RESTART 3
 
@@ -44,6 +46,19 @@ typedef struct
   gboolean is_removed;
   gboolean restarts; /* the executable was replaced or removed */
 } Program;
+
+/* GLib before 2.76 has its own allocator, which keeps freed memory from the heap trimmer. It can
+ * only be turned off before the constructor of GObject uses it. */
+static void
+turn_off_slices (void)
+{
+  G_GNUC_BEGIN_IGNORE_DEPRECATIONS
+  g_slice_set_config (G_SLICE_CONFIG_ALWAYS_MALLOC, TRUE);
+  G_GNUC_END_IGNORE_DEPRECATIONS
+}
+
+[[gnu::section (".preinit_array"), gnu::used]] static void (*const before_libraries) (void)
+    = turn_off_slices;
 
 static void
 on_shut_down (GObject *source, GAsyncResult *result, gpointer user_data)
@@ -184,6 +199,8 @@ run_node (const char *path, gboolean *ret_restarts, GError **error)
   g_autoptr (InfUpdateWatch) updates = inf_update_watch_new (path, on_updated, &program);
   guint sources[] = { g_unix_signal_add (SIGTERM, on_signal, &program),
                       inf_signal_add_unless_ignored (SIGINT, on_signal, &program) };
+  g_autoptr (GSource) trimmer = inf_heap_trimmer_new (TRIM_INTERVAL_US);
+  g_source_attach (trimmer, NULL);
   g_main_loop_run (loop);
   /* Finish closing the databases before disconnecting clients, because the state directory may be
    * copied as soon as `infinity daemon stop` returns. */
@@ -249,6 +266,7 @@ main (int argc, char **argv)
       return EXIT_SUCCESS;
     }
   signal (SIGPIPE, SIG_IGN);
+  inf_heap_trimmer_limit_arenas ();
   raise_descriptor_limit ();
   g_autofree char *tls_modules = inf_portable_find ("runtime/gio");
   if (tls_modules)
