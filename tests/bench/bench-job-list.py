@@ -3,7 +3,10 @@
 processor time the command and infinityd need together to list and to remove them.
 
 A second connection reads a property in a loop, and its slowest response is the stall. The
-jobs are copies of one real job, each with its own ID and name."""
+jobs are copies of one real job, each with its own ID and name.
+
+It also measures commands whose cost must not depend on the number of a job's outputs, and the
+memory for listing a million tasks."""
 
 import base64
 import contextlib
@@ -18,11 +21,15 @@ import sys
 import tempfile
 import time
 
+import large_jobs
+import references
 import rows
 
 from gi.repository import Gio, GLib
 
 RUNS = 7
+FEW_OUTPUTS = 10
+N_DOWNLOADS = 20
 PATH = "/org/infinitygrid"
 JOBS = "org.infinitygrid.Jobs1"
 
@@ -115,10 +122,76 @@ def command_rows(build, home, daemon_pid, n_jobs):
     yield rows.Row(f"duration of job rm, {n_jobs} jobs", "s", took_s, None, None, "<= 10")
 
 
-def main():
-    parser = rows.parser(__doc__)
-    parser.add_argument("--jobs", type=int, default=10000)
-    options = parser.parse_args()
+def measure_after_outputs(build, n_outputs):
+    """Returns the costs of each command, on a node whose first job has n_outputs."""
+    with large_jobs.start_node(build) as node:
+        # Overwritten files are also listed in the job's notices.
+        node.write_outputs("many", n_outputs, overwrites=True)
+        other = node.add_project("other")
+        # Memory that the job has left would hide what the commands need.
+        node.restart()
+        get = node.open_web()
+
+        def download():
+            for i in range(N_DOWNLOADS):
+                assert int(get(f"/api/results/many-1/output?name=out-{i % FEW_OUTPUTS}.txt")) == i % FEW_OUTPUTS
+            return 0, 0
+
+        def run_other_job():
+            # A new input of this size is looked up in the newest results.
+            (other / "input.dat").write_bytes(os.urandom(100_000))
+            return node.measure_command("run", "./write", "1", "input.dat", project="other")
+
+        commands = {f"{N_DOWNLOADS} HTTP downloads": lambda: node.measure(download),
+                    "job show": lambda: node.measure_command("job", "show", "many-1"),
+                    "an unrelated job": run_other_job}
+        return {what: [command() for _ in range(RUNS)] for what, command in commands.items()}
+
+
+def output_rows(options):
+    few = measure_after_outputs(options.build_dir, FEW_OUTPUTS)
+    for n_outputs in options.outputs:
+        for what, costs in measure_after_outputs(options.build_dir, n_outputs).items():
+            label = f"{what}, {n_outputs} outputs; {FEW_OUTPUTS} outputs"
+            ours, reference = (1000 * statistics.median(cost.cpu_s for cost in side) for side in (costs, few[what]))
+            yield rows.Row(f"processor time of {label}", "ms", ours, reference, ours / reference, "<= 2")
+            ours, reference = (max(cost.client_mib + cost.daemon_mib for cost in side) for side in (costs, few[what]))
+            yield rows.Row(f"additional memory of {label}", "MiB", ours - reference, None, None, "<= 5")
+
+
+class LineCounter:
+    def __init__(self):
+        self.began = time.monotonic()
+        self.first_s = None
+        self.n_answers = 0
+
+    def add(self, line):
+        if self.first_s is None:
+            self.first_s = time.monotonic() - self.began
+        self.n_answers += b"power = " in line
+
+
+def task_rows(options):
+    with large_jobs.start_node(options.build_dir) as node:
+        node.add_finished_array("sweep", options.tasks)
+        for form in ([], ["--json"], ["--csv"]):
+            node.restart()
+            lines = LineCounter()
+            cost = node.measure_command("job", "tasks", "sweep-1", *form, on_line=lines.add)
+            assert lines.n_answers == options.tasks
+            label = " ".join(["job tasks", *form]) + f", {options.tasks} tasks"
+            print(f"{label}: {cost}", file=sys.stderr)
+            if form == ["--csv"]:
+                # Its columns depend on all rows.
+                yield rows.Row(f"peak memory of {label}, client and infinityd", "MiB",
+                               cost.client_mib + cost.daemon_mib, None, None, "<= 600")
+                continue
+            yield rows.Row(f"time to the first line of {label}", "s", lines.first_s, None, None, "<= 1")
+            yield rows.Row(f"peak memory of {label}, client", "MiB", cost.client_mib, None, None, "<= 40")
+            yield rows.Row(f"peak memory of {label}, growth of infinityd", "MiB", cost.daemon_mib, None, None, "<= 40")
+
+
+def job_rows(options):
     table = []
     with tempfile.TemporaryDirectory(prefix="inf-list-") as home:
         infinity(options.build_dir, home, "run", "--name", "a-job-of-many", "taskadd", "--generate", "10")
@@ -149,7 +222,21 @@ def main():
             table += command_rows(options.build_dir, home, daemon_pid, options.jobs)
         finally:
             infinity(options.build_dir, home, "daemon", "stop")
-    return rows.finish(table, options.json)
+    return table
+
+
+def main():
+    parts = {"jobs": job_rows, "outputs": output_rows, "tasks": task_rows}
+    parser = rows.parser(__doc__)
+    parser.add_argument("--jobs", type=int, default=10000)
+    parser.add_argument("--outputs", type=int, nargs="+", default=[20_000, 50_000])
+    parser.add_argument("--tasks", type=int, default=1_000_000, help="a multiple of 100")
+    parser.add_argument("--only", choices=parts, help="measure only this part")
+    parser.add_argument("--install", action="store_true", help="install GNU time if missing")
+    options = parser.parse_args()
+    references.require(options.install, "time")
+    chosen = [parts[options.only]] if options.only else parts.values()
+    return rows.finish([row for part in chosen for row in part(options)], options.json)
 
 
 if __name__ == "__main__":
