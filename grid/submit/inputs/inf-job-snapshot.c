@@ -114,7 +114,7 @@ typedef struct
   InfCopy *copy;
   InfHashCache *hashes; /* NULL if every file is read */
   GArray *stored;       /* InfObject of each file to cache, or NULL */
-  GHashTable **outputs; /* from inf_stored_output_list(), on first use */
+  GPtrArray **outputs;  /* from inf_stored_output_list(), on first use */
   gboolean needs_sync;
   InfStoreBatch *batch; /* NULL if each object gets its own file */
 } Reader;
@@ -145,7 +145,7 @@ has_size_of_output (Reader *reader, guint64 size_bytes)
     return FALSE;
   if (!*reader->outputs)
     *reader->outputs = inf_stored_output_list (reader->context->results);
-  return g_hash_table_contains (*reader->outputs, &size_bytes);
+  return inf_stored_output_has_size (*reader->outputs, size_bytes);
 }
 
 static gboolean
@@ -483,7 +483,7 @@ inf_job_snapshot_take (const InfJobSpec *spec, InfJobFindings *findings, InfInpu
   g_autoptr (InfHashCache) hashes
       = hashes_path ? inf_hash_cache_open (hashes_path, g_get_real_time ()) : NULL;
   g_autoptr (GArray) stored = g_array_new (FALSE, FALSE, sizeof (InfObject));
-  g_autoptr (GHashTable) outputs = NULL;
+  g_autoptr (GPtrArray) outputs = NULL;
   Reader reader = { context, pins, copy, hashes, stored, &outputs };
   g_autoptr (InfStoreBatch) batch = inf_store_batch_new (context->store);
   if (scan->files->files->len >= INF_STORE_BATCH_MIN_OBJECTS)

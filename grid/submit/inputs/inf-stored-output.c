@@ -12,46 +12,33 @@
 /* Outputs usually become inputs soon, and each result costs a submission the time to read it. */
 #define MAX_RESULTS 8
 
-static void
-add_output (GHashTable *outputs, const InfTreeEntry *file, const char *folder)
-{
-  const InfObject *object = &file->object;
-  GHashTable *paths = g_hash_table_lookup (outputs, &object->size_bytes);
-
-  if (!paths)
-    {
-      paths = g_hash_table_new_full (inf_object_hash, inf_object_equal, g_free, g_free);
-      g_hash_table_insert (outputs, g_memdup2 (&object->size_bytes, sizeof (guint64)), paths);
-    }
-  if (!g_hash_table_contains (paths, object))
-    g_hash_table_insert (paths, g_memdup2 (object, sizeof *object),
-                         g_build_filename (folder, file->path, NULL));
-}
-
-/* Lists the large outputs in the newest results. Blocks.
+/* Opens the newest results. Blocks.
  *
- * Returns: (transfer full): a size as guint64 → (InfObject → its path in a result) */
-GHashTable *
+ * Returns: (transfer full) (element-type InfResultIndex) */
+GPtrArray *
 inf_stored_output_list (InfResults *results)
 {
-  GHashTable *outputs = g_hash_table_new_full (g_int64_hash, g_int64_equal, g_free,
-                                               (GDestroyNotify)g_hash_table_unref);
+  GPtrArray *outputs = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_result_index_free);
   g_auto (GStrv) names = inf_results_list (results, NULL);
 
   for (guint i = 0; names && names[i] && i < MAX_RESULTS; i++)
     {
-      g_autoptr (InfResultManifest) manifest = inf_results_load (results, names[i], NULL);
-      g_autofree char *folder = inf_results_get_path (results, names[i]);
+      InfResultIndex *index = inf_result_index_open (results, names[i], NULL);
 
-      for (guint k = 0; manifest && k < manifest->outputs->len; k++)
-        {
-          const InfTreeEntry *file = manifest->outputs->pdata[k];
-
-          if (file->object.size_bytes >= INF_STORED_OUTPUT_MIN_BYTES)
-            add_output (outputs, file, folder);
-        }
+      if (index)
+        g_ptr_array_add (outputs, index);
     }
   return outputs;
+}
+
+/* Returns whether @outputs, from inf_stored_output_list(), has a large file of this size. */
+gboolean
+inf_stored_output_has_size (GPtrArray *outputs, guint64 size_bytes)
+{
+  for (guint i = 0; i < outputs->len; i++)
+    if (inf_result_index_has_size (outputs->pdata[i], size_bytes))
+      return TRUE;
+  return FALSE;
 }
 
 /* If @outputs, from inf_stored_output_list(), has @object, makes the result's file read-only,
@@ -59,12 +46,13 @@ inf_stored_output_list (InfResults *results)
  *
  * Returns: whether @pins now has @object. If not, the caller should copy it */
 gboolean
-inf_stored_output_link (GHashTable *outputs, const InfObject *object, InfStore *store,
+inf_stored_output_link (GPtrArray *outputs, const InfObject *object, InfStore *store,
                         InfStorePins *pins, InfCopy *copy)
 {
-  GHashTable *paths = g_hash_table_lookup (outputs, &object->size_bytes);
-  const char *path = paths ? g_hash_table_lookup (paths, object) : NULL;
+  g_autofree char *path = NULL;
 
+  for (guint i = 0; !path && i < outputs->len; i++)
+    path = inf_result_index_find_content (outputs->pdata[i], object);
   if (!path)
     return FALSE;
   inf_autofd int fd = open (path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOFOLLOW);
