@@ -439,6 +439,14 @@ format_gpus (const InfJobView *job)
 }
 
 static char *
+describe_exact_files (guint n_files, guint64 size_bytes)
+{
+  g_autofree char *size = inf_quantity_format_size (size_bytes);
+
+  return g_strdup_printf ("%u file%s, %s", n_files, n_files == 1 ? "" : "s", size);
+}
+
+static char *
 format_outputs (const InfJobView *job, const InfOutputTotals *outputs)
 {
   g_autofree char *kept_in = inf_display_path (job->result);
@@ -446,7 +454,7 @@ format_outputs (const InfJobView *job, const InfOutputTotals *outputs)
 
   if (n_files == 0)
     return g_strdup ("none");
-  g_autofree char *all = inf_job_report_describe_files (n_files, outputs->size_bytes);
+  g_autofree char *all = describe_exact_files (n_files, outputs->size_bytes);
   g_autofree char *folders
       = inf_display_paths ((const char *const *)job->output_folders, job->n_output_folders);
   bool is_copied
@@ -457,7 +465,7 @@ format_outputs (const InfJobView *job, const InfOutputTotals *outputs)
   if (job->n_delivered == 0)
     return g_strdup_printf ("%s, in %s", all, kept_in);
 
-  g_autofree char *copied = inf_job_report_describe_files (job->n_delivered, job->delivered_bytes);
+  g_autofree char *copied = describe_exact_files (job->n_delivered, job->delivered_bytes);
   if (job->n_delivered >= n_files)
     return g_strdup_printf ("%s, copied to %s", copied, folders);
   return g_strdup_printf ("%s, copied to %s; %u more in %s", copied, folders,
@@ -584,7 +592,7 @@ inf_job_report_describe_files (guint n_files, guint64 size_bytes)
 
   if (inf_project_folder_is_large (n_files, 0))
     return g_strdup_printf ("more than %u files, at least %s", n_files - 1, size);
-  return g_strdup_printf ("%u file%s, %s", n_files, n_files == 1 ? "" : "s", size);
+  return describe_exact_files (n_files, size_bytes);
 }
 
 /* Returns: (transfer full) (nullable): a text such as "~/heat (3 files, 1 KiB)" */

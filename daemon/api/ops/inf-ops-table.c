@@ -42,7 +42,8 @@ typedef struct
   GHashTable *selected_ids; /* a job that is submitted between two pages shifts the others */
   GPtrArray *jobs;
   guint n_selections; /* how many of the request's jobs and patterns have been looked up */
-  guint next_offset;  /* in the job store */
+  GPtrArray *matches; /* the names for the current pattern */
+  guint next_offset;  /* in those, or else in the job store */
   guint next_job;
   guint next_task;
   InfJobTable *table;
@@ -240,16 +241,25 @@ select_stored (Table *self, InfJobQueue *queue, const char *pattern, GError **er
 {
   InfJobStore *store = inf_job_queue_get_store (queue);
   guint offset = self->next_offset;
+
+  if (pattern && offset == 0)
+    {
+      GPtrArray *matches = inf_job_store_match_names (store, pattern, error);
+
+      if (!matches)
+        return FALSE;
+      g_ptr_array_set_size (self->matches, 0);
+      g_ptr_array_extend_and_steal (self->matches, matches);
+      if (self->matches->len == 0)
+        return inf_error_set (error, INF_ERROR_NOT_FOUND, "no job matches '%s'", pattern);
+    }
   g_autoptr (InfJobRows) rows
       = pattern
-            ? inf_job_store_select_matching (store, pattern, offset, JOBS_PER_PAGE, NULL, error)
+            ? inf_job_store_select_named (store, self->matches, offset, JOBS_PER_PAGE, error)
             : inf_job_store_select (store, INF_JOB_FILTER_ALL, offset, JOBS_PER_PAGE, NULL, error);
-
   if (!rows)
     return FALSE;
   guint n_rows = inf_job_rows_get_n (rows);
-  if (pattern && offset + n_rows == 0)
-    return inf_error_set (error, INF_ERROR_NOT_FOUND, "no job matches '%s'", pattern);
   for (guint i = 0; i < n_rows; i++)
     {
       g_autoptr (InfJob) job = inf_job_queue_read (queue, rows, i);
@@ -257,7 +267,9 @@ select_stored (Table *self, InfJobQueue *queue, const char *pattern, GError **er
       if (job && (pattern || is_in_project (self, job->spec)))
         add_job (self, job);
     }
-  self->next_offset = n_rows == JOBS_PER_PAGE ? offset + n_rows : 0;
+  gboolean has_more
+      = pattern ? offset + JOBS_PER_PAGE < self->matches->len : n_rows == JOBS_PER_PAGE;
+  self->next_offset = has_more ? offset + JOBS_PER_PAGE : 0;
   return TRUE;
 }
 
@@ -319,6 +331,8 @@ begin_table (InfOp *op, InfJobTableKind kind, const InfTableRequest *request)
     .state = "",
     .jobs = inf_op_own (op, g_ptr_array_new_with_free_func (inf_record_unref),
                         (GDestroyNotify)g_ptr_array_unref),
+    .matches
+    = inf_op_own (op, g_ptr_array_new_with_free_func (g_free), (GDestroyNotify)g_ptr_array_unref),
     .selected_ids = inf_op_own (op, g_hash_table_new (g_str_hash, g_str_equal),
                                 (GDestroyNotify)g_hash_table_unref),
     .table = inf_op_own (op, inf_job_table_new (kind), (GDestroyNotify)inf_job_table_free),

@@ -14,6 +14,7 @@
  * own table, so that a new job never reuses the result folder of a removed one. */
 
 #define VALUE_CHUNK_BYTES 65536
+#define SLURM_ID_DIGITS 8
 #define MAX_PREFIX_BYTES 256
 #define COLUMNS "spec, findings, record, name, id, finished"
 
@@ -452,7 +453,7 @@ name_candidates (GPtrArray *jobs)
 static char *
 find_slurm_id (InfJobStore *store, const char *text)
 {
-  if (text[strspn (text, "0123456789")] != '\0')
+  if (strlen (text) != SLURM_ID_DIGITS || strspn (text, "0123456789") != SLURM_ID_DIGITS)
     return NULL;
   g_auto (InfDbQuery) query
       = inf_db_query (store->db, NULL, "SELECT id FROM jobs ORDER BY submitted_unix_us DESC");
@@ -569,44 +570,59 @@ inf_job_store_select (InfJobStore *store, const char *filter, guint offset, guin
   return read_rows (store, &query, error);
 }
 
-/* Like inf_job_store_select(), for the jobs whose names match @pattern. If a job has
- * exactly that name, it is the only match. */
+/* Returns: (transfer full) (nullable): the names that match @pattern, newest first. If a job has
+ *   exactly that name, it is the only match */
+GPtrArray *
+inf_job_store_match_names (InfJobStore *store, const char *pattern, GError **error)
+{
+  /* The condition and the "+" make SQLite read only the index of names, and no job. */
+  g_auto (InfDbQuery) names = inf_db_query (
+      store->db, error, "SELECT name FROM jobs WHERE name > '' ORDER BY +rowid DESC");
+  g_autoptr (GPtrArray) matches = g_ptr_array_new_with_free_func (g_free);
+  gboolean is_exact = FALSE;
+
+  for (char *name; !is_exact && inf_db_next (&names, INF_DB_INTO (name)); g_free (name))
+    {
+      is_exact = g_str_equal (name, pattern);
+      if (is_exact)
+        g_ptr_array_set_size (matches, 0);
+      if (is_exact || inf_job_name_matches (name, pattern))
+        g_ptr_array_add (matches, g_steal_pointer (&name));
+    }
+  return names.has_failed ? NULL : g_steal_pointer (&matches);
+}
+
+/* Like inf_job_store_select(), for the jobs of inf_job_store_match_names(). */
 InfJobRows *
 inf_job_store_select_matching (InfJobStore *store, const char *pattern, guint offset, guint limit,
                                guint *ret_total, GError **error)
 {
-  /* The condition and the "+" make SQLite read only the index of names, and no job. */
-  g_auto (InfDbQuery) names = inf_db_query (
-      store->db, error, "SELECT rowid, name FROM jobs WHERE name > '' ORDER BY +rowid DESC");
-  g_autoptr (GArray) matches = g_array_new (FALSE, FALSE, sizeof (gint64));
-  g_autoptr (InfJobRows) rows = (InfJobRows *)g_ptr_array_new_with_free_func (row_free);
-  gboolean is_exact = FALSE;
-  gint64 rowid;
+  g_autoptr (GPtrArray) names = inf_job_store_match_names (store, pattern, error);
+  InfJobRows *rows = names ? inf_job_store_select_named (store, names, offset, limit, error) : NULL;
 
-  for (char *name; !is_exact && inf_db_next (&names, INF_DB_INTO (rowid), INF_DB_INTO (name));
-       g_free (name))
+  if (rows && ret_total)
+    *ret_total = names->len;
+  return rows;
+}
+
+/* Like inf_job_store_select(), for those of @names that still exist. */
+InfJobRows *
+inf_job_store_select_named (InfJobStore *store, const GPtrArray *names, guint offset, guint limit,
+                            GError **error)
+{
+  g_autoptr (InfJobRows) rows = (InfJobRows *)g_ptr_array_new_with_free_func (row_free);
+
+  for (guint i = offset; i < names->len && i - offset < limit; i++)
     {
-      is_exact = g_str_equal (name, pattern);
-      if (is_exact)
-        g_array_set_size (matches, 0);
-      if (is_exact || inf_job_name_matches (name, pattern))
-        g_array_append_val (matches, rowid);
-    }
-  if (names.has_failed)
-    return NULL;
-  for (guint i = offset; i < matches->len && i - offset < limit; i++)
-    {
-      g_auto (InfDbQuery) query
-          = inf_db_query (store->db, error, "SELECT " COLUMNS " FROM jobs WHERE rowid = ?1",
-                          INF_DB_INT (g_array_index (matches, gint64, i)));
+      const char *name = names->pdata[i];
+      g_auto (InfDbQuery) query = inf_db_query (
+          store->db, error, "SELECT " COLUMNS " FROM jobs WHERE name = ?1", INF_DB_TEXT (name));
       InfJobRows *row = read_rows (store, &query, error);
 
       if (!row)
         return NULL;
       g_ptr_array_extend_and_steal ((GPtrArray *)rows, (GPtrArray *)row);
     }
-  if (ret_total)
-    *ret_total = matches->len;
   return g_steal_pointer (&rows);
 }
 

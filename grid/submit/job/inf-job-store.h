@@ -110,6 +110,9 @@ InfJobRows *inf_job_store_select (InfJobStore *store, const char *filter, guint 
                                   guint *ret_total, GError **error);
 InfJobRows *inf_job_store_select_matching (InfJobStore *store, const char *pattern, guint offset,
                                            guint limit, guint *ret_total, GError **error);
+GPtrArray *inf_job_store_match_names (InfJobStore *store, const char *pattern, GError **error);
+InfJobRows *inf_job_store_select_named (InfJobStore *store, const GPtrArray *names, guint offset,
+                                        guint limit, GError **error);
 gboolean inf_job_store_remove (InfJobStore *store, InfJob *job, GError **error);
 gboolean inf_job_store_put_inputs (InfJobStore *store, const char *job_id, GBytes *files,
                                    GError **error);
