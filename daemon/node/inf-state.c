@@ -3,6 +3,7 @@
 #include "common/inf-db.h"
 #include "common/inf-error.h"
 #include "common/inf-state-file.h"
+#include "discovery/files/inf-owner-files.h"
 #include "discovery/identity/inf-secret-file.h"
 
 #include <fnmatch.h>
@@ -40,12 +41,14 @@ replace_ask_with_listed (GBytes *contents, GError **error)
 /* Oldest first. Each adds 1 to the version, which starts at 1. See CONTRIBUTING.md. */
 const InfStateMigration inf_state_migrations[] = {
   { "settings.ini", replace_ask_with_listed },
+  { "files", inf_owner_files_convert_list },
   { 0 },
 };
 
 /* These are not in the stores' headers, whose other users don't depend on SQLite. */
 extern const InfDbSchema inf_chat_store_schema, inf_dht_store_schema, inf_history_schema,
-    inf_job_store_schema, inf_ledger_schema, inf_provenance_schema, inf_standby_store_schema;
+    inf_job_store_schema, inf_ledger_schema, inf_owner_files_schema, inf_provenance_schema,
+    inf_standby_store_schema;
 
 static const struct
 {
@@ -56,6 +59,7 @@ static const struct
   { "history.db", &inf_history_schema },       { "jobs.db", &inf_job_store_schema },
   { "ledger-*.db", &inf_ledger_schema },       { "provenance.db", &inf_provenance_schema },
   { "standby.db", &inf_standby_store_schema }, { "standby/*/jobs.db", &inf_job_store_schema },
+  { "files", &inf_owner_files_schema },
 };
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (glob_t, globfree)

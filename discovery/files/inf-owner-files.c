@@ -1,16 +1,24 @@
 #include "discovery/files/inf-owner-files.h"
 
 #include "common/inf-damaged-file.h"
+#include "common/inf-db.h"
 #include "common/inf-error.h"
 #include "discovery/files/inf-file-messages.h"
 #include "discovery/files/inf-store-private.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
-/* The list is small, because it has only the files that the owner added, so each change rewrites
- * the whole file. */
+const InfDbSchema inf_owner_files_schema = {
+  .label = "list of added files",
+  .application_id = 0x496e6646, /* "InfF" */
+  .sql = "CREATE TABLE files (id BLOB PRIMARY KEY, name TEXT NOT NULL, added INTEGER NOT NULL)"
+         " STRICT, WITHOUT ROWID;",
+};
 
+/* The list as 0.12.0 and earlier saved it. */
 typedef struct
 {
   GPtrArray *files;
@@ -33,10 +41,76 @@ struct _InfOwnerFiles
 {
   char *path;
   InfStore *store;
-  GHashTable *files; /* InfObjectId → InfOwnerFile */
+  InfDb *db;     /* NULL until a file has been added */
+  GTree *files;  /* InfObjectId → InfOwnerFile */
+  GTree *names;  /* a set of NameEntry */
+  GTree *by_age; /* a set of InfOwnerFile, newest first */
+  guint64 size_bytes;
   InfOwnerFilesChanged changed;
   gpointer changed_data;
 };
+
+/* One of a file's names, without its folders. */
+typedef struct
+{
+  const char *name; /* belongs to @file */
+  const InfOwnerFile *file;
+} NameEntry;
+
+static int
+compare_ids (gconstpointer a, gconstpointer b, gpointer unused)
+{
+  return memcmp (a, b, sizeof (InfObjectId));
+}
+
+/* An entry without a file precedes all others of its name. */
+static int
+compare_name_entries (gconstpointer a, gconstpointer b, gpointer unused)
+{
+  const NameEntry *one = a, *other = b;
+  int order = strcmp (one->name, other->name);
+
+  if (order != 0)
+    return order;
+  return ((guintptr)one->file > (guintptr)other->file)
+         - ((guintptr)one->file < (guintptr)other->file);
+}
+
+static int
+compare_newest_first (gconstpointer a, gconstpointer b)
+{
+  const InfOwnerFile *one = a, *other = b;
+
+  if (one->added_unix_us != other->added_unix_us)
+    return one->added_unix_us > other->added_unix_us ? -1 : 1;
+  return compare_ids (&one->id, &other->id, NULL);
+}
+
+/* Remove a file from the indexes before you rename or free it. */
+static void
+set_indexed (InfOwnerFiles *owner_files, const InfOwnerFile *file, gboolean is_indexed)
+{
+  if (is_indexed)
+    {
+      g_tree_insert (owner_files->by_age, (gpointer)file, NULL);
+      owner_files->size_bytes += file->size_bytes;
+    }
+  else
+    {
+      g_tree_remove (owner_files->by_age, file);
+      owner_files->size_bytes -= file->size_bytes;
+    }
+  for (guint i = 0; i <= file->n_folder_names; i++)
+    {
+      const char *path = i < file->n_folder_names ? file->folder_names[i] : file->name;
+      const NameEntry entry = { inf_file_path_get_name (path), file };
+
+      if (is_indexed)
+        g_tree_insert (owner_files->names, g_memdup2 (&entry, sizeof entry), NULL);
+      else
+        g_tree_remove (owner_files->names, &entry);
+    }
+}
 
 static void
 file_free (gpointer data)
@@ -65,24 +139,30 @@ inf_owner_file_has_path (const InfOwnerFile *file, const char *path)
 }
 
 static void
-set_folder_names (InfOwnerFile *file, const char *const *names)
+set_folder_names (InfOwnerFiles *owner_files, InfOwnerFile *file, const char *const *names)
 {
+  set_indexed (owner_files, file, FALSE);
   inf_set_strv (&file->folder_names, g_strdupv ((char **)names));
   file->n_folder_names = names ? g_strv_length (file->folder_names) : 0;
+  set_indexed (owner_files, file, TRUE);
 }
 
 static InfOwnerFile *
 insert (InfOwnerFiles *owner_files, const InfObjectId *id, const char *name, gint64 added_unix_us)
 {
   InfOwnerFile *file = g_new0 (InfOwnerFile, 1);
+  const InfOwnerFile *former = inf_owner_files_lookup (owner_files, id);
   InfStoreObject object = { 0 };
 
+  if (former)
+    set_indexed (owner_files, former, FALSE);
   inf_store_stat (owner_files->store, id, &object);
   file->id = *id;
   file->size_bytes = object.size_bytes;
   file->name = g_strdup (name);
   file->added_unix_us = added_unix_us;
-  g_hash_table_replace (owner_files->files, &file->id, file);
+  g_tree_replace (owner_files->files, &file->id, file);
+  set_indexed (owner_files, file, TRUE);
   return file;
 }
 
@@ -91,67 +171,108 @@ static gboolean
 restore (InfOwnerFiles *owner_files, const InfOwnerFile *saved)
 {
   if ((*saved->name && !inf_file_name_is_safe (saved->name))
-      || !inf_store_has (owner_files->store, &saved->id)
-      || inf_owner_files_lookup (owner_files, &saved->id))
+      || !inf_store_has (owner_files->store, &saved->id))
     return FALSE;
   inf_store_pin (owner_files->store, &saved->id);
   insert (owner_files, &saved->id, saved->name, saved->added_unix_us);
   return TRUE;
 }
 
+static gboolean
+write_row (InfDb *db, const InfOwnerFile *file, GError **error)
+{
+  return inf_db_execute (db, error, "REPLACE INTO files VALUES (?1, ?2, ?3)", INF_DB_ID (file->id),
+                         INF_DB_TEXT (file->name), INF_DB_INT (file->added_unix_us));
+}
+
+static gboolean
+delete_row (InfDb *db, const InfObjectId *id, GError **error)
+{
+  return inf_db_execute (db, error, "DELETE FROM files WHERE id = ?1", INF_DB_ID (*id));
+}
+
+/**
+ * inf_owner_files_convert_list:
+ * @list: the list file of 0.12.0 or earlier
+ *
+ * Returns: (transfer full) (nullable): a database with the same files. A damaged list is returned
+ *   unchanged, so that inf_owner_files_new() quarantines it.
+ */
+GBytes *
+inf_owner_files_convert_list (GBytes *list, GError **error)
+{
+  g_autoptr (SavedList) saved = inf_message_decode (&list_type, list, NULL);
+
+  if (!saved)
+    return g_bytes_ref (list);
+  g_autoptr (InfDb) db = inf_db_open_in_memory (&inf_owner_files_schema, error);
+  if (!db)
+    return NULL;
+  for (guint i = 0; i < saved->files->len; i++)
+    if (!write_row (db, saved->files->pdata[i], error))
+      return NULL;
+  return inf_db_serialize (db, error);
+}
+
+static gboolean
+ensure_db (InfOwnerFiles *owner_files, GError **error)
+{
+  if (!owner_files->db)
+    owner_files->db = inf_db_open (owner_files->path, &inf_owner_files_schema, error);
+  return owner_files->db != NULL;
+}
+
+/* @lost: (element-type InfObjectId): receives the entries that cannot be restored */
+static gboolean
+restore_all (InfOwnerFiles *owner_files, GArray *lost, GError **error)
+{
+  g_auto (InfDbQuery) query
+      = inf_db_query (owner_files->db, error, "SELECT id, name, added FROM files");
+  InfOwnerFile saved = { 0 };
+
+  while (inf_db_next (&query, INF_DB_INTO_ID (saved.id), INF_DB_INTO (saved.name),
+                      INF_DB_INTO (saved.added_unix_us)))
+    {
+      if (!restore (owner_files, &saved))
+        g_array_append_val (lost, saved.id);
+      g_clear_pointer (&saved.name, g_free);
+    }
+  return !query.has_failed;
+}
+
 /* Returns FALSE if the list exists but cannot be read. */
 static gboolean
 load (InfOwnerFiles *owner_files)
 {
-  g_autofree char *data = NULL;
+  g_autoptr (GArray) lost = g_array_new (FALSE, FALSE, sizeof (InfObjectId));
   g_autoptr (GError) error = NULL;
-  gsize size;
-  guint n_lost = 0;
 
-  if (!g_file_get_contents (owner_files->path, &data, &size, &error))
+  if (access (owner_files->path, F_OK) != 0 && errno == ENOENT)
+    return TRUE;
+  if (!ensure_db (owner_files, &error) || !restore_all (owner_files, lost, &error))
     {
-      if (g_error_matches (error, G_FILE_ERROR, G_FILE_ERROR_NOENT))
-        return TRUE;
       g_warning ("cannot read the list of added files: %s", error->message);
       return FALSE;
     }
-  g_autoptr (GBytes) bytes = g_bytes_new_take (g_steal_pointer (&data), size);
-  g_autoptr (SavedList) saved = inf_message_decode (&list_type, bytes, &error);
-  if (!saved)
-    {
-      inf_damaged_file_quarantine (owner_files->path, error->message, NULL);
-      return FALSE;
-    }
-  for (guint i = 0; i < saved->files->len; i++)
-    n_lost += !restore (owner_files, saved->files->pdata[i]);
-  if (n_lost > 0)
-    g_warning ("%u of the added files are missing from the store", n_lost);
+  if (lost->len > 0)
+    g_warning ("%u of the added files are missing from the store", lost->len);
+  /* If this fails, the next start repeats the warning. */
+  for (guint i = 0; i < lost->len; i++)
+    delete_row (owner_files->db, &g_array_index (lost, InfObjectId, i), NULL);
   return TRUE;
 }
 
 static gboolean
-save (InfOwnerFiles *owner_files, GError **error)
+wait_saved (InfOwnerFiles *owner_files, GError **error)
 {
-  g_autoptr (GPtrArray) added = inf_owner_files_list (owner_files);
-  g_autoptr (GError) local_error = NULL;
-  gsize size;
-
-  for (guint i = added->len; i-- > 0;)
-    if (((InfOwnerFile *)added->pdata[i])->is_in_folder)
-      g_ptr_array_remove_index_fast (added, i);
-  g_autoptr (GBytes) bytes = inf_message_encode (&list_type, &(SavedList){ added });
-  const char *data = g_bytes_get_data (bytes, &size);
-  if (g_file_set_contents_full (owner_files->path, data, (gssize)size,
-                                G_FILE_SET_CONTENTS_CONSISTENT | G_FILE_SET_CONTENTS_DURABLE, 0600,
-                                &local_error))
-    return TRUE;
-  g_set_error_literal (error, INF_ERROR, INF_ERROR_FAILED, local_error->message);
-  return FALSE;
+  if (!inf_db_wait_saved ())
+    return inf_error_set (error, INF_ERROR_FAILED, "cannot sync '%s'", owner_files->path);
+  return TRUE;
 }
 
 /**
  * inf_owner_files_new:
- * @path: the list file, which is created when the first file is added
+ * @path: the database, which is created when the first file is added
  *
  * Loads the list, logs damaged or missing files, and removes all unpinned objects that an earlier
  * run left in the store.
@@ -163,8 +284,9 @@ inf_owner_files_new (const char *path, InfStore *store)
 
   owner_files->path = g_strdup (path);
   owner_files->store = inf_store_ref (store);
-  owner_files->files
-      = g_hash_table_new_full (inf_object_id_hash, inf_object_id_equal, NULL, file_free);
+  owner_files->files = g_tree_new_full (compare_ids, NULL, NULL, file_free);
+  owner_files->names = g_tree_new_full (compare_name_entries, NULL, g_free, NULL);
+  owner_files->by_age = g_tree_new (compare_newest_first);
   /* Don't remove unused objects while a damaged copy of the file list or the job database is in
    * quarantine (see inf-damaged-file.h). That copy may refer to the objects, and the user may
    * still want to recover it. */
@@ -186,7 +308,10 @@ inf_owner_files_free (InfOwnerFiles *owner_files)
 {
   if (!owner_files)
     return;
-  g_hash_table_unref (owner_files->files);
+  g_tree_unref (owner_files->by_age);
+  g_tree_unref (owner_files->names);
+  g_tree_unref (owner_files->files);
+  inf_db_close (owner_files->db);
   inf_store_unref (owner_files->store);
   g_free (owner_files->path);
   g_free (owner_files);
@@ -215,21 +340,44 @@ inf_owner_files_set_changed (InfOwnerFiles *owner_files, InfOwnerFilesChanged ch
 GPtrArray *
 inf_owner_files_list (InfOwnerFiles *owner_files)
 {
-  GPtrArray *list = g_ptr_array_new ();
-  GHashTableIter iter;
-  gpointer value;
+  return inf_owner_files_list_range (owner_files, 0, G_MAXUINT);
+}
 
-  g_hash_table_iter_init (&iter, owner_files->files);
-  while (g_hash_table_iter_next (&iter, NULL, &value))
-    g_ptr_array_add (list, value);
+/**
+ * inf_owner_files_list_range:
+ *
+ * Returns: (transfer container) (element-type InfOwnerFile): up to @limit files after the newest
+ *   @offset, newest first, valid until the next change
+ */
+GPtrArray *
+inf_owner_files_list_range (InfOwnerFiles *owner_files, guint offset, guint limit)
+{
+  GPtrArray *list = g_ptr_array_new ();
+  GTreeNode *node = g_tree_node_first (owner_files->by_age);
+
+  for (guint i = 0; node && list->len < limit; i++, node = g_tree_node_next (node))
+    if (i >= offset)
+      g_ptr_array_add (list, g_tree_node_key (node));
   return list;
+}
+
+guint
+inf_owner_files_count (InfOwnerFiles *owner_files)
+{
+  return (guint)g_tree_nnodes (owner_files->files);
+}
+
+guint64
+inf_owner_files_get_size_bytes (InfOwnerFiles *owner_files)
+{
+  return owner_files->size_bytes;
 }
 
 /**
  * inf_owner_files_put:
  * @id: an object that the caller has pinned and passed to inf_store_sync()
  * @name: "" keeps the existing name, if any
- * @error: #INF_ERROR_INVALID for an unsafe name, #INF_ERROR_FAILED if the list cannot be saved
+ * @error: #INF_ERROR_INVALID for an unsafe name, or as for inf_db_fail()
  *
  * Adds or renames a file. Nothing changes on failure.
  */
@@ -237,53 +385,59 @@ gboolean
 inf_owner_files_put (InfOwnerFiles *owner_files, const InfObjectId *id, const char *name,
                      gint64 added_unix_us, GError **error)
 {
-  InfOwnerFile *present = g_hash_table_lookup (owner_files->files, id);
-  g_autofree char *old_name = present ? g_strdup (present->name) : NULL;
+  InfOwnerFile *file = g_tree_lookup (owner_files->files, id);
+  g_autofree char *new_name = g_strdup (file && !*name ? file->name : name);
+  const InfOwnerFile changed = {
+    .id = *id,
+    .name = new_name,
+    .added_unix_us = file ? file->added_unix_us : added_unix_us,
+    .is_in_folder = file && file->is_in_folder && !inf_store_owns (owner_files->store, id),
+  };
 
   if (*name && !inf_file_name_is_safe (name))
     return inf_error_set (error, INF_ERROR_INVALID, "invalid file name '%s'", name);
-  if (present && inf_store_owns (owner_files->store, id))
-    present->is_in_folder = FALSE;
-  if (present && *name)
+  if (!changed.is_in_folder
+      && (!ensure_db (owner_files, error) || !write_row (owner_files->db, &changed, error)
+          || !wait_saved (owner_files, error)))
+    return FALSE;
+  if (file)
     {
-      inf_set_string (&present->name, g_strdup (name));
-    }
-  else if (!present)
-    {
-      inf_store_pin (owner_files->store, id);
-      insert (owner_files, id, name, added_unix_us);
-    }
-  if (save (owner_files, error))
-    {
-      report_change (owner_files, inf_owner_files_lookup (owner_files, id), TRUE);
-      return TRUE;
-    }
-  if (present)
-    {
-      g_free (present->name);
-      present->name = g_steal_pointer (&old_name);
+      set_indexed (owner_files, file, FALSE);
+      inf_set_string (&file->name, g_steal_pointer (&new_name));
+      file->is_in_folder = changed.is_in_folder;
+      set_indexed (owner_files, file, TRUE);
     }
   else
     {
-      g_hash_table_remove (owner_files->files, id);
-      inf_store_unpin (owner_files->store, id);
+      inf_store_pin (owner_files->store, id);
+      file = insert (owner_files, id, name, added_unix_us);
     }
-  return FALSE;
+  report_change (owner_files, file, TRUE);
+  return TRUE;
+}
+
+/* Removes @file from the list in memory, and frees it. */
+static void
+unlist (InfOwnerFiles *owner_files, InfOwnerFile *file)
+{
+  set_indexed (owner_files, file, FALSE);
+  g_tree_steal (owner_files->files, &file->id);
+  report_change (owner_files, file, FALSE);
+  inf_store_unpin (owner_files->store, &file->id);
+  file_free (file);
 }
 
 /**
  * inf_owner_files_remove:
  * @error: #INF_ERROR_NOT_FOUND, #INF_ERROR_REFUSED if the file is in use or in a shared folder,
- *   #INF_ERROR_FAILED
+ *   or as for inf_db_fail()
  *
  * Removes a file from the list and from the store.
  */
 gboolean
 inf_owner_files_remove (InfOwnerFiles *owner_files, const InfObjectId *id, GError **error)
 {
-  const InfOwnerFile *file = inf_owner_files_lookup (owner_files, id);
-  g_autofree char *name = file ? g_strdup (file->name) : NULL;
-  gint64 added_unix_us = file ? file->added_unix_us : 0;
+  InfOwnerFile *file = g_tree_lookup (owner_files->files, id);
   InfStoreObject object = { .n_pins = 1 };
 
   if (!file)
@@ -293,20 +447,15 @@ inf_owner_files_remove (InfOwnerFiles *owner_files, const InfObjectId *id, GErro
     return inf_error_set (
         error, INF_ERROR_REFUSED,
         "cannot remove '%s': it is shared in place; move the file or stop sharing its folder",
-        name);
+        file->name);
   inf_store_stat (owner_files->store, id, &object);
   if (object.n_pins > 1)
     return inf_error_set (error, INF_ERROR_REFUSED,
                           "cannot remove '%s': it is in use; wait for the job or transfer to end",
-                          name);
-  g_hash_table_remove (owner_files->files, id);
-  if (!save (owner_files, error))
-    {
-      insert (owner_files, id, name, added_unix_us);
-      return FALSE;
-    }
-  report_change (owner_files, &(InfOwnerFile){ .id = *id, .name = name }, FALSE);
-  inf_store_unpin (owner_files->store, id);
+                          file->name);
+  if (!delete_row (owner_files->db, id, error) || !wait_saved (owner_files, error))
+    return FALSE;
+  unlist (owner_files, file);
   return TRUE;
 }
 
@@ -322,7 +471,7 @@ void
 inf_owner_files_show (InfOwnerFiles *owner_files, const InfObjectId *id, const char *const *names,
                       gint64 added_unix_us)
 {
-  InfOwnerFile *file = g_hash_table_lookup (owner_files->files, id);
+  InfOwnerFile *file = g_tree_lookup (owner_files->files, id);
   const char *name = inf_file_path_get_name (names[0]);
 
   if (file && file->folder_names && g_strv_equal ((const char *const *)file->folder_names, names)
@@ -336,7 +485,7 @@ inf_owner_files_show (InfOwnerFiles *owner_files, const InfObjectId *id, const c
       file->is_in_folder = TRUE;
       inf_store_notify (owner_files->store, id, TRUE);
     }
-  set_folder_names (file, names);
+  set_folder_names (owner_files, file, names);
   report_change (owner_files, file, TRUE);
 }
 
@@ -345,20 +494,17 @@ inf_owner_files_show (InfOwnerFiles *owner_files, const InfObjectId *id, const c
 void
 inf_owner_files_hide (InfOwnerFiles *owner_files, const InfObjectId *id)
 {
-  InfOwnerFile *file = g_hash_table_lookup (owner_files->files, id);
+  InfOwnerFile *file = g_tree_lookup (owner_files->files, id);
 
   if (!file)
     return;
   if (!file->is_in_folder)
     {
-      set_folder_names (file, NULL);
+      set_folder_names (owner_files, file, NULL);
       report_change (owner_files, file, TRUE);
       return;
     }
-  g_hash_table_steal (owner_files->files, id);
-  report_change (owner_files, file, FALSE);
-  inf_store_unpin (owner_files->store, id);
-  file_free (file);
+  unlist (owner_files, file);
 }
 
 /**
@@ -369,23 +515,77 @@ inf_owner_files_hide (InfOwnerFiles *owner_files, const InfObjectId *id)
 const InfOwnerFile *
 inf_owner_files_lookup (InfOwnerFiles *owner_files, const InfObjectId *id)
 {
-  return g_hash_table_lookup (owner_files->files, id);
+  return g_tree_lookup (owner_files->files, id);
 }
 
 /* A name such as "db" or "42" must not select an unrelated file by its hash. */
 #define MIN_HASH_DIGITS 8
 
 static gboolean
-matches (InfOwnerFiles *owner_files, const InfStoreObject *object, const char *text)
+has_name (const InfOwnerFile *file, const char *text)
 {
-  const InfOwnerFile *file = inf_owner_files_lookup (owner_files, &object->id);
-  g_autofree char *hex = inf_sha256_to_hex (object->id.bytes);
-
-  for (guint i = 0; file && i < file->n_folder_names; i++)
+  for (guint i = 0; i < file->n_folder_names; i++)
     if (inf_file_path_ends_with (file->folder_names[i], text))
       return TRUE;
-  return (file && g_str_equal (file->name, text))
-         || (strlen (text) >= MIN_HASH_DIGITS && g_str_has_prefix (hex, text));
+  return g_str_equal (file->name, text);
+}
+
+static gboolean
+has_hash_prefix (const InfObjectId *id, const char *prefix)
+{
+  g_autofree char *hex = inf_sha256_to_hex (id->bytes);
+
+  return g_str_has_prefix (hex, prefix);
+}
+
+/* Skips a file of a shared folder that has changed since its last scan. */
+static void
+add_match (InfOwnerFiles *owner_files, const InfObjectId *id, GHashTable *matches)
+{
+  InfStoreObject object;
+
+  if (inf_store_stat (owner_files->store, id, &object))
+    g_hash_table_add (matches, g_memdup2 (id, sizeof *id));
+}
+
+static void
+match_names (InfOwnerFiles *owner_files, const char *text, GHashTable *matches)
+{
+  const NameEntry first = { inf_file_path_get_name (text) };
+
+  for (GTreeNode *node = g_tree_lower_bound (owner_files->names, &first); node;
+       node = g_tree_node_next (node))
+    {
+      const NameEntry *entry = g_tree_node_key (node);
+
+      if (!g_str_equal (entry->name, first.name))
+        return;
+      if (has_name (entry->file, text))
+        add_match (owner_files, &entry->file->id, matches);
+    }
+}
+
+static void
+match_hashes (InfOwnerFiles *owner_files, const char *prefix, GHashTable *matches)
+{
+  char padded[2 * INF_SHA256_SIZE_BYTES + 1] = { 0 };
+  InfObjectId first;
+
+  if (strlen (prefix) < MIN_HASH_DIGITS || strlen (prefix) >= sizeof padded)
+    return;
+  memset (padded, '0', sizeof padded - 1);
+  memcpy (padded, prefix, strlen (prefix));
+  if (!inf_sha256_from_hex (padded, first.bytes))
+    return;
+  for (GTreeNode *node = g_tree_lower_bound (owner_files->files, &first);
+       node && has_hash_prefix (g_tree_node_key (node), prefix); node = g_tree_node_next (node))
+    add_match (owner_files, g_tree_node_key (node), matches);
+  if (g_hash_table_size (matches) > 0)
+    return;
+  g_autoptr (GArray) objects = inf_store_list (owner_files->store);
+  for (guint i = 0; i < objects->len; i++)
+    if (has_hash_prefix (&g_array_index (objects, InfStoreObject, i).id, prefix))
+      add_match (owner_files, &g_array_index (objects, InfStoreObject, i).id, matches);
 }
 
 /**
@@ -394,33 +594,25 @@ matches (InfOwnerFiles *owner_files, const InfStoreObject *object, const char *t
  * @ret_id: (out): unchanged on failure
  * @error: #INF_ERROR_NOT_FOUND, or #INF_ERROR_INVALID if @text is ambiguous
  *
- * Searches the whole store, including the objects of jobs.
+ * Searches the listed files. If none matches a hash, it also searches the objects of jobs.
  */
 gboolean
 inf_owner_files_find (InfOwnerFiles *owner_files, const char *text, InfObjectId *ret_id,
                       GError **error)
 {
-  g_autoptr (GArray) objects = inf_store_list (owner_files->store);
-  const InfStoreObject *found = NULL;
-  guint n_found = 0;
+  g_autoptr (GHashTable) matches
+      = g_hash_table_new_full (inf_object_id_hash, inf_object_id_equal, g_free, NULL);
 
-  for (guint i = 0; *text && i < objects->len; i++)
-    {
-      const InfStoreObject *object = &g_array_index (objects, InfStoreObject, i);
-      if (!matches (owner_files, object, text))
-        continue;
-      found = object;
-      n_found++;
-    }
-  if (n_found == 1)
-    {
-      *ret_id = found->id;
-      return TRUE;
-    }
-  if (n_found == 0)
-    g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "no file '%s' on this node", text);
-  else
-    g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                 "'%s' matches %u files; use a longer hash prefix", text, n_found);
-  return FALSE;
+  if (*text)
+    match_names (owner_files, text, matches);
+  match_hashes (owner_files, text, matches);
+  g_autoptr (GList) ids = g_hash_table_get_keys (matches);
+  if (!ids)
+    return inf_error_set (error, INF_ERROR_NOT_FOUND, "no file '%s' on this node", text);
+  if (ids->next)
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "'%s' matches %u files; use a longer hash prefix", text,
+                          g_hash_table_size (matches));
+  *ret_id = *(const InfObjectId *)ids->data;
+  return TRUE;
 }

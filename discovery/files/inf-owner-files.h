@@ -41,6 +41,7 @@ typedef void (*InfOwnerFilesChanged) (const InfOwnerFile *file, gboolean is_pres
 
 gboolean inf_owner_file_has_path (const InfOwnerFile *file, const char *path);
 
+GBytes *inf_owner_files_convert_list (GBytes *list, GError **error);
 InfOwnerFiles *inf_owner_files_new (const char *path, InfStore *store);
 void inf_owner_files_free (InfOwnerFiles *owner_files);
 
@@ -54,6 +55,9 @@ void inf_owner_files_hide (InfOwnerFiles *owner_files, const InfObjectId *id);
 void inf_owner_files_set_changed (InfOwnerFiles *owner_files, InfOwnerFilesChanged changed,
                                   gpointer user_data);
 GPtrArray *inf_owner_files_list (InfOwnerFiles *owner_files);
+GPtrArray *inf_owner_files_list_range (InfOwnerFiles *owner_files, guint offset, guint limit);
+guint inf_owner_files_count (InfOwnerFiles *owner_files);
+guint64 inf_owner_files_get_size_bytes (InfOwnerFiles *owner_files);
 const InfOwnerFile *inf_owner_files_lookup (InfOwnerFiles *owner_files, const InfObjectId *id);
 gboolean inf_owner_files_find (InfOwnerFiles *owner_files, const char *text, InfObjectId *ret_id,
                                GError **error);

@@ -4,10 +4,12 @@
 The time includes the D-Bus call, the queries to all eight supernodes and their replies. The
 reference round trip is the time for eight plain UDP echoes between the same hosts."""
 
+import contextlib
 import hashlib
 import os
 import random
 import socket
+import sqlite3
 import statistics
 import subprocess
 import sys
@@ -23,7 +25,9 @@ N_SUPERNODES = 8
 FOUND_TIMEOUT_S = 60
 PAUSE_S = 0.002  # before each search and echo, to stay within the limit of 500 queries per second
 ECHO_PORT = 7
-LIST_HEADER = b"list of added files\0(a(aysx))\0"  # see discovery/files/inf-owner-files.c
+# See discovery/files/inf-owner-files.c.
+LIST_SCHEMA = """PRAGMA application_id = 0x496e6646; PRAGMA user_version = 1;
+CREATE TABLE files (id BLOB PRIMARY KEY, name TEXT NOT NULL, added INTEGER NOT NULL) STRICT, WITHOUT ROWID;"""
 
 
 def content(host, number):
@@ -44,9 +48,9 @@ def fill(host, n_files):
             file.write(data)
         os.chmod(path, 0o400)
         entries.append((digest.digest(), f"{host}-{number}.txt", number))
-    body = GLib.Variant("(a(aysx))", (entries,)).get_data_as_bytes().get_data()
-    with open(os.path.join(home, "files"), "wb") as file:
-        file.write(LIST_HEADER + body)
+    with contextlib.closing(sqlite3.connect(os.path.join(home, "files"))) as db, db:
+        db.executescript(LIST_SCHEMA)
+        db.executemany("INSERT INTO files VALUES (?, ?, ?)", entries)
 
 
 def probe(n_searches, n_files, hosts):

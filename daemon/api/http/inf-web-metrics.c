@@ -115,14 +115,12 @@ add_credits (GString *out, InfNode *node)
 static void
 add_files (GString *out, InfNode *node)
 {
-  g_autoptr (GPtrArray) files = inf_owner_files_list (inf_node_get_storage (node)->owner_files);
-  double size_bytes = 0;
+  InfOwnerFiles *files = inf_node_get_storage (node)->owner_files;
 
-  for (guint i = 0; i < files->len; i++)
-    size_bytes += (double)((InfOwnerFile *)files->pdata[i])->size_bytes;
-  add_metric (out, "infinity_files", "gauge", "Files that this node shares.", files->len);
+  add_metric (out, "infinity_files", "gauge", "Files that this node shares.",
+              inf_owner_files_count (files));
   add_metric (out, "infinity_files_bytes", "gauge", "Total size of the shared files in bytes.",
-              size_bytes);
+              (double)inf_owner_files_get_size_bytes (files));
 }
 
 static void

@@ -17,30 +17,20 @@ describe_file (const InfOwnerFile *file)
   return inf_record_to_variant (&inf_resource_view_type, &view);
 }
 
-static int
-compare_newest_first (gconstpointer a, gconstpointer b)
-{
-  gint64 one = (*(InfOwnerFile *const *)a)->added_unix_us;
-  gint64 other = (*(InfOwnerFile *const *)b)->added_unix_us;
-
-  return (one < other) - (one > other);
-}
-
 /* GET /api/node/resources */
 void
 inf_web_handle_resources (InfHttpCall *call, InfWeb *web, GError **error)
 {
-  g_autoptr (GPtrArray) files
-      = inf_owner_files_list (inf_node_get_storage (web->node)->owner_files);
+  InfOwnerFiles *owner_files = inf_node_get_storage (web->node)->owner_files;
   g_auto (GVariantBuilder) listed = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
   guint offset = 0, limit = MAX_LISTED;
 
   if (!inf_http_call_get_number (call, "offset", &offset, error)
       || !inf_http_call_get_number (call, "limit", &limit, error))
     return;
-  g_autofree char *total = g_strdup_printf ("%u", files->len);
-  g_ptr_array_sort (files, compare_newest_first);
-  for (guint i = offset; i < files->len && i - offset < limit; i++)
+  g_autofree char *total = g_strdup_printf ("%u", inf_owner_files_count (owner_files));
+  g_autoptr (GPtrArray) files = inf_owner_files_list_range (owner_files, offset, limit);
+  for (guint i = 0; i < files->len; i++)
     g_variant_builder_add_value (&listed, describe_file (files->pdata[i]));
   inf_http_call_set_header (call, "X-Total-Count", total);
   inf_http_call_respond (call, 200, g_variant_builder_end (&listed));

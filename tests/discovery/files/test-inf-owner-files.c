@@ -199,6 +199,68 @@ test_finds_by_name_and_by_hash (Fixture *f, gconstpointer data)
 }
 
 static void
+assert_not_found (Fixture *f, const char *text)
+{
+  g_autoptr (GError) error = NULL;
+  InfObjectId found;
+
+  inf_owner_files_find (f->owner_files, text, &found, &error);
+  g_assert_error (error, INF_ERROR, INF_ERROR_NOT_FOUND);
+}
+
+static void
+test_finds_current_names_only (Fixture *f, gconstpointer data)
+{
+  InfObjectId added = add (f, "abc", "old.txt"), shown = store_text (f, "123");
+
+  add (f, "abc", "new.txt");
+  assert_not_found (f, "old.txt");
+  inf_owner_files_show (f->owner_files, &added, (const char *[]){ "a/x", "b/x", NULL }, 1);
+  assert_found (f, "x", &added);
+  inf_owner_files_show (f->owner_files, &shown, (const char *[]){ "c/x", NULL }, 1);
+  assert_found (f, "b/x", &added);
+  assert_found (f, "c/x", &shown);
+  inf_owner_files_show (f->owner_files, &shown, (const char *[]){ "c/y", NULL }, 1);
+  assert_not_found (f, "c/x");
+  assert_found (f, "y", &shown);
+  inf_owner_files_hide (f->owner_files, &added);
+  inf_owner_files_hide (f->owner_files, &shown);
+  assert_not_found (f, "x");
+  assert_not_found (f, "y");
+  assert_found (f, "new.txt", &added);
+}
+
+static void
+test_keeps_changes_over_a_restart (Fixture *f, gconstpointer data)
+{
+  InfObjectId renamed = add (f, "abc", "old.txt"), removed = add (f, "123", "numbers.txt");
+
+  add (f, "abc", "new.txt");
+  g_assert_true (inf_owner_files_remove (f->owner_files, &removed, NULL));
+  close_owner_files (f);
+  open_owner_files (f);
+  assert_found (f, "new.txt", &renamed);
+  assert_not_found (f, "numbers.txt");
+}
+
+static void
+test_lists_pages_newest_first (Fixture *f, gconstpointer data)
+{
+  InfObjectId oldest = add (f, "a", "oldest"), middle = store_text (f, "bb");
+  InfObjectId newest = store_text (f, "cccc");
+
+  inf_owner_files_show (f->owner_files, &middle, (const char *[]){ "a/first", NULL }, 9);
+  inf_owner_files_show (f->owner_files, &middle, (const char *[]){ "a/second", NULL }, 6);
+  inf_owner_files_show (f->owner_files, &newest, (const char *[]){ "a/newest", NULL }, 7);
+  g_autoptr (GPtrArray) page = inf_owner_files_list_range (f->owner_files, 1, 1);
+  g_assert_cmpuint (page->len, ==, 1);
+  g_assert_cmpstr (((const InfOwnerFile *)page->pdata[0])->name, ==, "second");
+  g_assert_true (inf_owner_files_remove (f->owner_files, &oldest, NULL));
+  g_assert_cmpuint (inf_owner_files_count (f->owner_files), ==, 2);
+  g_assert_cmpuint (inf_owner_files_get_size_bytes (f->owner_files), ==, 6);
+}
+
+static void
 test_one_content_has_one_name (Fixture *f, gconstpointer data)
 {
   InfObjectId id = add (f, "abc", "letters.txt");
@@ -340,6 +402,9 @@ main (int argc, char **argv)
   ADD ("cannot-remove-job-object", test_cannot_remove_job_object);
   ADD ("cannot-remove-file-in-use", test_cannot_remove_file_in_use);
   ADD ("finds-by-name-and-by-hash", test_finds_by_name_and_by_hash);
+  ADD ("finds-current-names-only", test_finds_current_names_only);
+  ADD ("keeps-changes-over-a-restart", test_keeps_changes_over_a_restart);
+  ADD ("lists-pages-newest-first", test_lists_pages_newest_first);
   ADD ("one-content-has-one-name", test_one_content_has_one_name);
   ADD ("rejects-unsafe-names", test_rejects_unsafe_names);
   ADD ("survives-damaged-list", test_survives_damaged_list);
