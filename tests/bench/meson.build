@@ -21,3 +21,4 @@ shared_module('timer-probe', 'timer-probe.c', name_prefix: '', dependencies: gli
 
 test('bench-cpu-time', find_program('python3'),
   args: ['-B', files('test-cpu-time.py'), meson.current_source_dir()], suite: 'unit')
+test('bench-growth-coverage', find_program('python3'), args: ['-B', files('growth_coverage.py')], suite: 'unit')
