@@ -21,17 +21,22 @@ import rows
 from growth_cases import FACTOR, GROUPS, Case, Group
 from lab_grid import LabGrid, core_seconds
 
-CASE_TIMEOUT_S = 120
+CASE_TIMEOUT_S = 60
 IDLE_WINDOW_S = 0.04
 IDLE_CORE_S = 0.002
 # Smaller costs are lost in the noise, so a ratio's denominator is at least this.
 FLOOR_MS = 3
 FLOOR_MIB = 4
+NOISE_FACTOR = 3
 SHELL_FUNCTIONS = pathlib.Path(__file__).resolve().with_name("growth-functions.sh")
 
 
 class CaseError(Exception):
     pass
+
+
+class CaseTimeoutError(CaseError):
+    """The daemons may still be working, so the group cannot continue."""
 
 
 @dataclasses.dataclass
@@ -73,9 +78,9 @@ class GrowthGrid(LabGrid):
             done = subprocess.run(command, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE,
                                   text=True, timeout=CASE_TIMEOUT_S, check=False)
         except subprocess.TimeoutExpired:
-            sys.exit(f"with N={self.size}, timed out after {CASE_TIMEOUT_S} s: {case.line}")
+            raise CaseTimeoutError(f"with N={self.size}, timed out after {CASE_TIMEOUT_S} s") from None
         if done.returncode != 0:
-            raise CaseError(f"with N={self.size}, exit status {done.returncode}: {case.line}\n{done.stderr[-2000:]}")
+            raise CaseError(f"with N={self.size}, exit status {done.returncode}:\n{done.stderr[-2000:]}")
         return [float(word) for word in report.read_text("ascii").split()]
 
     def await_idle(self) -> float:
@@ -89,7 +94,7 @@ class GrowthGrid(LabGrid):
             before_s, used_s = used_s, sum(map(core_seconds, self._daemons))
             if used_s - before_s < IDLE_CORE_S:
                 return used_s
-        sys.exit(f"with N={self.size}, the daemons are still busy after {CASE_TIMEOUT_S} s")
+        raise CaseTimeoutError(f"with N={self.size}, the daemons are still busy after {CASE_TIMEOUT_S} s")
 
     def measure(self, case: Case) -> Cost:
         before_s = self.await_idle()
@@ -116,10 +121,11 @@ def compare(name: str, case: Case, usual: Cost, large: Cost) -> list[rows.Row]:
 
 
 def measure_case(name: str, case: Case, grids: list[GrowthGrid], rounds: int) -> list[rows.Row]:
-    """Repeats a case that misses a limit on time, unless it changes the node."""
+    """Repeats a case that misses a limit on time by less than NOISE_FACTOR, unless it changes the node."""
     costs = [grid.measure(case) for grid in grids]
     for _ in range(rounds - 1 if case.is_repeatable else 0):
-        if all(row.holds for row in compare(name, case, *costs) if row.unit == "ms"):
+        worst = max(row.ratio or 0 for row in compare(name, case, *costs) if row.unit == "ms")
+        if not case.limit < worst < NOISE_FACTOR * case.limit:
             break
         costs = [cost.merge(grid.measure(case)) for cost, grid in zip(costs, grids, strict=True)]
     return compare(name, case, *costs)
@@ -136,9 +142,9 @@ def measure_group(build_dir: str, name: str, rounds: int) -> Iterator[rows.Row]:
                 else:
                     list(pool.map(GrowthGrid.type, grids, [case, case]))
             except CaseError as error:
-                print(error, file=sys.stderr)
+                print(f"{case.line}: {error}", file=sys.stderr)
                 yield rows.Row(f"{name}: {case.label}", "ms", None, None, None, f"<= {case.limit}", reference_note="failed")
-                if not case.limit:
+                if not case.limit or isinstance(error, CaseTimeoutError):
                     return
 
 

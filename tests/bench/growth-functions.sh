@@ -4,7 +4,7 @@
 set -o pipefail
 export PATH=/usr/bin:/usr/sbin LC_ALL=C.UTF-8 PYTHONDONTWRITEBYTECODE=1
 TIMEFORMAT='%3U %3S'
-TIMEOUT_S=60
+TIMEOUT_S=50
 bench_dir=${BASH_SOURCE[0]%/*}
 mkdir -p "$SHARED/work"
 cd "$SHARED/work" || exit
