@@ -5,6 +5,7 @@ at ten times that. Measures the processor time and peak memory of the command an
 Ten times the work may cost twelve times as much, and an answer of constant size twice as much. The
 cases are in growth_cases.py. Each group of them gets two new grids, one for each size."""
 
+import argparse
 import concurrent.futures
 import contextlib
 import dataclasses
@@ -131,14 +132,16 @@ def measure_case(name: str, case: Case, grids: list[GrowthGrid], rounds: int) ->
     return compare(name, case, *costs)
 
 
-def measure_group(build_dir: str, name: str, rounds: int) -> Iterator[rows.Row]:
+def measure_group(name: str, options: argparse.Namespace) -> Iterator[rows.Row]:
     group = GROUPS[name]
     with contextlib.ExitStack() as stack, concurrent.futures.ThreadPoolExecutor() as pool:
-        grids = [stack.enter_context(GrowthGrid(build_dir, group, size)) for size in (group.size, FACTOR * group.size)]
+        grids = [stack.enter_context(GrowthGrid(options.build_dir, group, size)) for size in (group.size, FACTOR * group.size)]
         for case in group.cases:
+            if options.verbose:
+                print(time.strftime("%T"), case.label, file=sys.stderr)
             try:
                 if case.limit:
-                    yield from measure_case(name, case, grids, rounds)
+                    yield from measure_case(name, case, grids, options.rounds)
                 else:
                     list(pool.map(GrowthGrid.type, grids, [case, case]))
             except CaseError as error:
@@ -149,8 +152,9 @@ def measure_group(build_dir: str, name: str, rounds: int) -> Iterator[rows.Row]:
 
 
 def main() -> int:
-    parser = rows.parser(__doc__)
+    parser = rows.parser(__doc__, rounds=3)
     parser.add_argument("--install", action="store_true", help="install curl and GNU time if missing")
+    parser.add_argument("--verbose", action="store_true", help="print each case when it starts")
     parser.add_argument("groups", nargs="*", metavar="GROUP", help=f"one of {', '.join(GROUPS)} (default: all)")
     options = parser.parse_args()
     if not set(options.groups) <= set(GROUPS):
@@ -160,7 +164,7 @@ def main() -> int:
     table: list[rows.Row] = []
     for name in options.groups or GROUPS:
         began = time.monotonic()
-        table += measure_group(options.build_dir, name, options.rounds)
+        table += measure_group(name, options)
         group = GROUPS[name]
         print(f"{name}: {group.size:,} and {FACTOR * group.size:,} {group.unit}, {time.monotonic() - began:.0f} s", file=sys.stderr)
     return rows.finish(sorted(table, key=lambda row: not row.holds), options.json)

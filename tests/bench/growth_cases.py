@@ -337,7 +337,7 @@ NODES = [
 
 LEASES = [
     prepare("sign_in; infinity host set --slots $N", "elm"),
-    prepare("""for i in $(seq $N); do infinity host set --on elm --price $i; infinity submit --no-software --memory 16M sleep 1h; done
+    prepare("""for i in $(seq $N); do infinity host set --on elm --price 1.$((i + 10)); infinity submit --no-software --memory 16M sleep 1h; done
                await 'test $(infinity jobs --state running -q | wc -l) = $N'"""),
     linear("infinity host leases", "Host1.ListLeases", "elm"),
     linear("http GET /api/leases", node="elm"),
@@ -357,8 +357,8 @@ GROUPS = {
     "queue": Group(20, "waiting jobs, with a standby", QUEUE),
     "waiting-tasks": Group(3000, "waiting tasks", WAITING_TASKS),
     "finished-tasks": Group(300, "tasks that have run", FINISHED_TASKS),
-    "outputs": Group(500, "output files", OUTPUTS),
-    "project": Group(1000, "input files, and a tenth as many scripts and places", PROJECT),
+    "outputs": Group(200, "output files", OUTPUTS),
+    "project": Group(300, "input files, and a tenth as many scripts and places", PROJECT),
     "nodes": Group(2, "nodes", NODES, sizes_grid=True),
     "leases": Group(2, "running jobs", LEASES),
 }
