@@ -45,6 +45,7 @@ struct _InfOwnerFiles
   GTree *files;  /* InfObjectId → InfOwnerFile */
   GTree *names;  /* a set of NameEntry */
   GTree *by_age; /* a set of InfOwnerFile, newest first */
+  GArray *lost;  /* the InfObjectId of each row whose file was not in the store at the start */
   guint64 size_bytes;
   InfOwnerFilesChanged changed;
   gpointer changed_data;
@@ -244,7 +245,7 @@ restore_all (InfOwnerFiles *owner_files, GArray *lost, GError **error)
 static gboolean
 load (InfOwnerFiles *owner_files)
 {
-  g_autoptr (GArray) lost = g_array_new (FALSE, FALSE, sizeof (InfObjectId));
+  GArray *lost = owner_files->lost;
   g_autoptr (GError) error = NULL;
 
   if (access (owner_files->path, F_OK) != 0 && errno == ENOENT)
@@ -256,10 +257,17 @@ load (InfOwnerFiles *owner_files)
     }
   if (lost->len > 0)
     g_warning ("%u of the added files are missing from the store", lost->len);
-  /* If this fails, the next start repeats the warning. */
-  for (guint i = 0; i < lost->len; i++)
-    delete_row (owner_files->db, &g_array_index (lost, InfObjectId, i), NULL);
   return TRUE;
+}
+
+/* Until the list changes, the user can still restore the store and restart. If this fails, the next
+ * start repeats the warning. */
+static void
+forget_lost (InfOwnerFiles *owner_files)
+{
+  for (guint i = 0; i < owner_files->lost->len; i++)
+    delete_row (owner_files->db, &g_array_index (owner_files->lost, InfObjectId, i), NULL);
+  g_array_set_size (owner_files->lost, 0);
 }
 
 static gboolean
@@ -287,6 +295,7 @@ inf_owner_files_new (const char *path, InfStore *store)
   owner_files->files = g_tree_new_full (compare_ids, NULL, NULL, file_free);
   owner_files->names = g_tree_new_full (compare_name_entries, NULL, g_free, NULL);
   owner_files->by_age = g_tree_new (compare_newest_first);
+  owner_files->lost = g_array_new (FALSE, FALSE, sizeof (InfObjectId));
   /* Don't remove unused objects while a damaged copy of the file list or the job database is in
    * quarantine (see inf-damaged-file.h). That copy may refer to the objects, and the user may
    * still want to recover it. */
@@ -308,6 +317,7 @@ inf_owner_files_free (InfOwnerFiles *owner_files)
 {
   if (!owner_files)
     return;
+  g_array_unref (owner_files->lost);
   g_tree_unref (owner_files->by_age);
   g_tree_unref (owner_files->names);
   g_tree_unref (owner_files->files);
@@ -396,6 +406,7 @@ inf_owner_files_put (InfOwnerFiles *owner_files, const InfObjectId *id, const ch
 
   if (*name && !inf_file_name_is_safe (name))
     return inf_error_set (error, INF_ERROR_INVALID, "invalid file name '%s'", name);
+  forget_lost (owner_files);
   if (!changed.is_in_folder
       && (!ensure_db (owner_files, error) || !write_row (owner_files->db, &changed, error)
           || !wait_saved (owner_files, error)))
@@ -453,6 +464,7 @@ inf_owner_files_remove (InfOwnerFiles *owner_files, const InfObjectId *id, GErro
     return inf_error_set (error, INF_ERROR_REFUSED,
                           "cannot remove '%s': it is in use; wait for the job or transfer to end",
                           file->name);
+  forget_lost (owner_files);
   if (!delete_row (owner_files->db, id, error) || !wait_saved (owner_files, error))
     return FALSE;
   unlist (owner_files, file);

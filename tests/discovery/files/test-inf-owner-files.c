@@ -320,6 +320,12 @@ test_warns_about_missing_file (Fixture *f, gconstpointer data)
   open_owner_files (f);
   g_test_assert_expected_messages ();
   g_assert_null (inf_owner_files_lookup (f->owner_files, &id));
+
+  /* The user restores the store from a backup. */
+  close_owner_files (f);
+  g_assert_true (g_file_set_contents (path, "abc", -1, NULL));
+  open_owner_files (f);
+  g_assert_nonnull (inf_owner_files_lookup (f->owner_files, &id));
 }
 
 static void
