@@ -175,14 +175,19 @@ load_bundle (InfBundles *self, const char *path)
       unlink (path);
       return;
     }
+  gboolean has_duplicate = FALSE;
   for (guint i = 0; i < bundle->n_members; i++)
     {
       Member *member = &bundle->members[i];
 
       /* Reading another copy removes it if it is corrupt, so that this one takes its place. */
-      g_bytes_unref (inf_bundles_read (self, &member->id, NULL));
+      g_autoptr (GBytes) other = inf_bundles_read (self, &member->id, NULL);
+      has_duplicate |= other != NULL;
       use_locked (self, member);
     }
+  /* After a kill during a compaction, this bundle may be the only one that was synced. */
+  if (has_duplicate)
+    syncfs (fd);
   delete_if_unused (bundle);
 }
 

@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
+#include "discovery/files/inf-store-batch.h"
 #include "discovery/identity/inf-signed.h"
 #include "grid/host/collect/inf-checkpoint-scan.h"
 
@@ -12,7 +13,7 @@
 #include <unistd.h>
 
 /*   LEASE/checkpoint/statement   the latest signed InfCheckpoint
- *   LEASE/checkpoint/SHA256      a hard link to each of its objects
+ *   LEASE/checkpoint/SHA256      a hard link to each of its objects, or a copy of a bundled one
  *   LEASE/checkpoint-complete    see inf_checkpoint_dir_mark_complete() */
 
 #define OBJECTS_DIR "checkpoint"
@@ -25,13 +26,36 @@ locate (InfLeaseDir *dir, const char *name)
   return g_build_filename (inf_lease_dir_get_path (dir), name, NULL);
 }
 
+/* An intact copy stays, because the previous checkpoint may need it. */
 static gboolean
-link_object (InfStore *store, const InfObject *object, int dir_fd, GHashTable *names)
+write_copy (int dir_fd, const char *name, GBytes *content)
 {
-  g_autofree char *from = inf_store_get_path (store, &object->id);
+  gsize size_bytes;
+  const void *data = g_bytes_get_data (content, &size_bytes);
+  g_autofree char *old = g_malloc (size_bytes + 1);
+  inf_autofd int old_fd = openat (dir_fd, name, O_RDONLY | O_CLOEXEC);
+
+  if (read (old_fd, old, size_bytes + 1) == (gssize)size_bytes
+      && memcmp (old, data, size_bytes) == 0)
+    return TRUE;
+  unlinkat (dir_fd, name, 0);
+  inf_autofd int fd = openat (dir_fd, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0400);
+  return fd >= 0 && inf_fd_write_all (fd, data, size_bytes);
+}
+
+/* @has_copies: (inout): set if the object is in a bundle, and so is copied without a sync */
+static gboolean
+link_object (InfStore *store, const InfObject *object, int dir_fd, GHashTable *names,
+             gboolean *has_copies)
+{
+  g_autoptr (GBytes) bundled = inf_store_read_bundled (store, &object->id);
   char *name = inf_sha256_to_hex (object->id.bytes);
 
   g_hash_table_add (names, name);
+  *has_copies |= bundled != NULL;
+  if (bundled)
+    return write_copy (dir_fd, name, bundled);
+  g_autofree char *from = inf_store_get_path (store, &object->id);
   return linkat (AT_FDCWD, from, dir_fd, name, 0) == 0 || errno == EEXIST;
 }
 
@@ -52,16 +76,18 @@ inf_checkpoint_dir_save (InfLeaseDir *dir, InfStore *store, const InfCheckpointF
   inf_autofd int fd = mkdir (path, 0700) == 0 || errno == EEXIST
                           ? open (path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
                           : -1;
+  gboolean has_copies = FALSE;
   gboolean is_linked = fd >= 0 && flock (fd, LOCK_EX) == 0
-                       && link_object (store, &files->checkpoint->list, fd, names);
+                       && link_object (store, &files->checkpoint->list, fd, names, &has_copies);
 
   for (guint i = 0; is_linked && i < files->list->files->len; i++)
     {
       const InfTreeEntry *file = files->list->files->pdata[i];
 
-      is_linked = file->kind != INF_ENTRY_FILE || link_object (store, &file->object, fd, names);
+      is_linked = file->kind != INF_ENTRY_FILE
+                  || link_object (store, &file->object, fd, names, &has_copies);
     }
-  if (!is_linked || fsync (fd) != 0)
+  if (!is_linked || (has_copies ? syncfs (fd) : fsync (fd)) != 0)
     return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot save the checkpoint");
   if (!g_file_set_contents_full (statement_path, g_bytes_get_data (files->statement, NULL),
                                  (gssize)g_bytes_get_size (files->statement),
