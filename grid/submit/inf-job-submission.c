@@ -7,6 +7,7 @@
 #include "grid/submit/inputs/inf-held-spec.h"
 #include "grid/submit/inputs/inf-variable-choice.h"
 #include "grid/submit/plan/inf-job-planner.h"
+#include "libinfinity/spec/inf-job-name.h"
 
 /* A new job, from its request until it is in the queue. */
 typedef struct
@@ -34,6 +35,10 @@ choose_name (InfJobQueue *jobs, const InfJobSpec *spec, GError **error)
 {
   InfJobStore *store = inf_job_queue_get_store (jobs);
   g_autofree char *base = spec->name ? g_strdup (spec->name) : inf_job_spec_base_name (spec);
+
+  /* The name of the job's result must have space for the number. */
+  while (strlen (base) > INF_JOB_NAME_MAX_BYTES - strlen ("-4294967295"))
+    *g_utf8_prev_char (base + strlen (base)) = '\0';
   char *name = inf_job_store_next_name (store, base, error);
 
   /* If the job store was recreated after corruption, a result with this name may still exist. */

@@ -104,8 +104,8 @@ validate_input (const InfJobInput *input, GHashTable *names, GError **error)
     return inf_error_set (
         error, INF_ERROR_INVALID,
         "invalid input name '%s': expected a printable path without '..', outside "
-        "/proc, /dev, /sys and /infinity",
-        input->name);
+        "/proc, /dev, /sys and /infinity, with at most %d names and %d bytes",
+        input->name, INF_JOB_PATH_MAX_DEPTH, INF_JOB_PATH_MAX_BYTES);
   if (!input->path || !is_absolute_path (input->path))
     return inf_error_set (error, INF_ERROR_INVALID, "input '%s' needs an absolute path, not '%s'",
                           input->name, input->path ? input->path : "");

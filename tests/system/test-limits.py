@@ -26,7 +26,8 @@ EXCESSES = {
     "inputs": [f"touch {repeat(1001, 'f%g')}; {RUN} {repeat(1001, '--input f%g')} true"],
     "files in the inputs": [f"mkdir many; mount -t tmpfs tmpfs many; (cd many; seq 250001 | xargs touch); "
                             f"trap 'umount many' EXIT; {RUN} --input many true"],
-    "names in the path of an input": [f"d=$(printf 'd/%.0s' $(seq 61)); mkdir -p $d; touch $d/f; {RUN} --input d true"],
+    "names in the path of an input": [f"d=$(printf 'd/%.0s' $(seq 61)); mkdir -p $d; touch $d/f; {RUN} --input d true",
+                                      f"d=$(printf 'd/%.0s' $(seq 61)); mkdir -p $d; touch $d/f; {RUN} --input $d/f true"],
     "that path": [f"d=$(printf '%0250d/' $(seq 13)); mkdir -p $d; touch $d/f; {RUN} --input 0* true"],
     "patterns of `--retrieve`": [f"{RUN} {repeat(65, '--retrieve f%g')} true"],
     "patterns of `--checkpoint-files`": [f"{RUN} {repeat(65, '--checkpoint-files f%g')} true"],
@@ -107,6 +108,11 @@ def refusals_name_their_limits(grid):
     grid.type("prlimit --pid $(pgrep -xo infinityd) --data=unlimited: --cpu=unlimited:")
 
 
+def longest_name_gets_its_outputs(grid):
+    grid.type(f"infinity run --name {'é' * 100} sh -c 'echo hi >out'")
+    expect(grid.read("out"), "hi\n")
+
+
 def long_script_is_read_or_named(grid):
     grid.write("../outside/data.txt", "42\n")
     late = f"cat {grid.folder.parent}/outside/data.txt"
@@ -122,4 +128,4 @@ def long_script_is_read_or_named(grid):
     assert "only a part" not in grid.type("infinity run archive.sh 2>&1")
 
 
-run_cases({"limits": [refusals_name_their_limits, long_script_is_read_or_named]}, n_hosts=1)
+run_cases({"limits": [refusals_name_their_limits, longest_name_gets_its_outputs, long_script_is_read_or_named]}, n_hosts=1)
