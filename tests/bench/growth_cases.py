@@ -162,7 +162,7 @@ JOB_RECORDS = [
     constant("infinity job show $(<id)"),
     constant("call Jobs1.Get $(<id)"),
     constant("infinity job show"),
-    constant("infinity job show 1234567 || true"),
+    constant("infinity job show 12345678 || true"),
     constant("call Jobs1.GetSpec $(<id)"),
     constant("call Jobs1.ListRange '' 50 10"),
     constant("call Jobs1.GetStandby"),
@@ -270,7 +270,7 @@ OUTPUTS = [
                script make 'mkdir -p $1; seq -f "$1 %.0f" $2 | split -l 1 -a 5 -d - $1/f; >ready; sleep $3'
                script outside 'cd $(echo ~); mkdir made; seq $1 | split -l 1 -a 5 -d - made/f'"""),
     linear("infinity run --no-software --name many --to ~/many ./make out $N 0", once=True),
-    constant("infinity job show many"),
+    constant("infinity job show many", "Jobs1.GetSummary"),
     constant("infinity jobs --all"),
     constant("infinity results"),
     constant("infinity run --no-software true"),
