@@ -5,7 +5,7 @@ Runs jobs with enough small files that they are kept in bundles and written by s
 
 import time
 
-from array_grid import COMMAND_TIMEOUT_S, await_value, expect, run_cases
+from array_grid import COMMAND_TIMEOUT_S, HOLD, await_value, expect, run_cases
 from dht_grid import STATE_DIR
 from lab_grid import SUBMITTER
 
@@ -20,10 +20,10 @@ def describe(word):
     return {f"data/{number % 2}/{number}": f"{word} {number}\n" for number in range(1, N_FILES + 1)}
 
 
-def lose_power(grid):
-    grid.control("kill", SUBMITTER)
-    grid.control("boot", SUBMITTER)
-    grid.type("infinity daemon start")
+def lose_power(grid, host=SUBMITTER):
+    grid.control("kill", host)
+    grid.control("boot", host)
+    grid.type("infinity daemon start", host)
 
 
 def overwrites_with_backups(grid):
@@ -75,5 +75,17 @@ def export_survives_a_power_failure(grid):
     expect(grid.type("ls -A"), "data\nwrite\n")
 
 
+def checkpoint_survives_the_hosts_power_failure(grid):
+    grid.script("steps", f"[ ! -d data ] || exit 0; SLURM_ARRAY_TASK_ID=0; {HOLD}; {WRITE}; echo @infinity checkpoint; sleep 1h")
+    grid.type(f"infinity submit {OPTIONS} --name steps --checkpoint-files data ./steps saved")
+    held = grid.await_held(1)
+    grid.type("infinity daemon stop")
+    grid.release(held)
+    await_value(lambda: grid.type(f"find {STATE_DIR} -path '*/checkpoint/statement' | wc -l", HOST), "1\n")
+    lose_power(grid, HOST)
+    grid.type("infinity daemon start; infinity job wait steps-1")
+    expect(grid.read_all("data/*/*"), describe("saved"))
+
+
 run_cases({"all": [overwrites_with_backups, damaged_bundles_are_replaced, queued_inputs_survive_a_power_failure,
-                   export_survives_a_power_failure]}, 2)
+                   export_survives_a_power_failure, checkpoint_survives_the_hosts_power_failure]}, 2)
