@@ -155,7 +155,7 @@ def refusals(grid):
         expect(re.findall(r"(?m)bad.sh:(\d): .*$", refuse(grid, f"({command})")), ["2", "4", "5"])
     grid.write("plain.sh", "true\n")
     refuse(grid, "sbatch plain.sh", "#!/bin/sh")
-    refuse(grid, "sbatch absent.sh", "cannot read the script 'absent.sh'")
+    refuse(grid, "sbatch absent.sh", "cannot read 'absent.sh'")
     refuse(grid, "sbatch --wrap true plain.sh", "either --wrap or a script")
     for dependency in ("singleton", "after:1", "aftercorr:1", "afterok:1?afterok:2"):
         refuse(grid, f"sbatch -d '{dependency}' --wrap true", "unsupported dependency")
