@@ -568,18 +568,34 @@ is_free_for (InfExportWriter *self, const InfExportItem *item, const char *path)
   return inf_destination_has_entry (destination, &item->output.entry, path, NULL);
 }
 
+/* Returns: (transfer full): @path with @label before its extension. A long name loses its end */
+static char *
+insert_label (const char *path, const char *label)
+{
+  const char *name = basename (path);
+  const char *extension = find_extension (path);
+  gsize added_bytes = strlen (".") + strlen (label) + strlen (extension);
+  const char *end = extension;
+
+  while ((gsize)(end - name) + added_bytes > NAME_MAX && end > g_utf8_next_char (name))
+    end = g_utf8_prev_char (end);
+  return g_strdup_printf ("%.*s.%s%s", (int)(end - path), path, label, extension);
+}
+
 /* Returns: (transfer full): a path such as "table.JOB.csv" or "table.JOB.2.csv" */
 static char *
 choose_path_beside (InfExportWriter *self, const InfExportItem *item)
 {
   const char *path = item->output.entry.path;
-  const char *extension = find_extension (path);
-  g_autofree char *stem = g_strndup (path, (gsize)(extension - path));
   const char *job_name = self->session->report->name;
-  char *beside = g_strdup_printf ("%s.%s%s", stem, job_name, extension);
+  char *beside = insert_label (path, job_name);
 
   for (guint number = 2; !is_free_for (self, item, beside); number++)
-    inf_set_string (&beside, g_strdup_printf ("%s.%s.%u%s", stem, job_name, number, extension));
+    {
+      g_autofree char *label = g_strdup_printf ("%s.%u", job_name, number);
+
+      inf_set_string (&beside, insert_label (path, label));
+    }
   return beside;
 }
 

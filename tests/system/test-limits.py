@@ -113,6 +113,14 @@ def longest_name_gets_its_outputs(grid):
     expect(grid.read("out"), "hi\n")
 
 
+def longest_file_name_has_a_conflict_copy(grid):
+    name = "é" * 125 + ".txt"
+    grid.type(f"infinity run --name long sh -c 'echo theirs >{name}'")
+    grid.write(f"other/{name}", "mine\n")
+    grid.type("! infinity results long-1 --to other")
+    expect(grid.read_all("other/*"), {f"other/{name}": "mine\n", f"other/{'é' * 122}.long-1.txt": "theirs\n"})
+
+
 def long_script_is_read_or_named(grid):
     grid.write("../outside/data.txt", "42\n")
     late = f"cat {grid.folder.parent}/outside/data.txt"
@@ -128,4 +136,5 @@ def long_script_is_read_or_named(grid):
     assert "only a part" not in grid.type("infinity run archive.sh 2>&1")
 
 
-run_cases({"limits": [refusals_name_their_limits, longest_name_gets_its_outputs, long_script_is_read_or_named]}, n_hosts=1)
+run_cases({"limits": [refusals_name_their_limits, longest_name_gets_its_outputs, longest_file_name_has_a_conflict_copy,
+                      long_script_is_read_or_named]}, n_hosts=1)
