@@ -32,7 +32,9 @@ struct _InfClosure
   InfCopy *progress;
   InfPackageSet *packages;
   GHashTable *claimed; /* each InfFile whose origin has been decided */
-  GHashTable *queued;  /* the top of each Pending -> its InfSoftwarePart */
+  GHashTable
+      *used_packages; /* the InfSoftwarePart of each that is named, or has a command to run */
+  GHashTable *queued; /* the top of each Pending -> its InfSoftwarePart */
   GArray *pending;
   GPtrArray *links;               /* each InfFile in a prefix whose target may be needed */
   GHashTable *passed_dirs;        /* each InfFile that a path leaves through ".." */
@@ -52,6 +54,7 @@ inf_closure_new (const InfPackageDb *package_db, InfFileTree *tree, InfLoader *l
   *self = (InfClosure){ package_db, tree, loader, trust, places, software, progress };
   self->packages = inf_package_set_new (package_db, tree, software);
   self->claimed = g_hash_table_new (NULL, NULL);
+  self->used_packages = g_hash_table_new (NULL, NULL);
   self->queued = g_hash_table_new (NULL, NULL);
   self->passed_dirs = g_hash_table_new (NULL, NULL);
   self->standard_libraries = g_hash_table_new (NULL, NULL);
@@ -65,6 +68,7 @@ inf_closure_free (InfClosure *self)
 {
   inf_package_set_free (self->packages);
   g_hash_table_unref (self->claimed);
+  g_hash_table_unref (self->used_packages);
   g_hash_table_unref (self->queued);
   g_array_unref (self->pending);
   g_ptr_array_unref (self->links);
@@ -185,7 +189,10 @@ claim_for_package (InfClosure *self, InfFile *file, InfUse use)
     return FALSE;
   InfSoftwarePart *part = inf_package_set_add (self->packages, owner);
   if (is_command)
-    inf_package_set_add_companions (self->packages, owner);
+    {
+      inf_package_set_add_companions (self->packages, owner);
+      g_hash_table_add (self->used_packages, part);
+    }
   /* The package is sent without its documentation, unless the job uses it. */
   if (inf_system_file_is_shareable (file))
     inf_file_tree_include (self->tree, file, part);
@@ -598,11 +605,15 @@ inf_closure_add_package (InfClosure *self, const char *name, InfUse use)
 {
   const InfPackage *package = inf_package_db_lookup (self->package_db, name);
 
-  if (package)
-    inf_package_set_add (self->packages, package);
-  if (package && use == INF_USE_NAMED)
-    inf_package_set_add_companions (self->packages, package);
-  return package != NULL;
+  if (!package)
+    return FALSE;
+  InfSoftwarePart *part = inf_package_set_add (self->packages, package);
+  if (use == INF_USE_NAMED)
+    {
+      inf_package_set_add_companions (self->packages, package);
+      g_hash_table_add (self->used_packages, part);
+    }
+  return TRUE;
 }
 
 /* Adds the package that owns @path, unless one of the user's own links leads there. */
@@ -880,9 +891,9 @@ add_registered_libraries_of (InfClosure *self, InfFile *file)
  * inf_closure_add_registered_libraries:
  * @error: as for inf_closure_finish()
  *
- * Adds the registered libraries that the files of packages need. A package depends only on other
- * packages, but the loader's cache, which the job gets, may lead elsewhere. Call this after
- * inf_closure_finish().
+ * Adds the registered libraries that any file needs in the packages of the job's commands. A
+ * package depends only on other packages, but the loader's cache, which the job gets, may lead
+ * elsewhere. Call this after inf_closure_finish().
  */
 gboolean
 inf_closure_add_registered_libraries (InfClosure *self, GError **error)
@@ -899,7 +910,7 @@ inf_closure_add_registered_libraries (InfClosure *self, GError **error)
     {
       InfFile *file = files->pdata[i];
 
-      if (file->part->kind == INF_SOFTWARE_PART_PACKAGE && may_be_elf (file))
+      if (g_hash_table_contains (self->used_packages, file->part) && may_be_elf (file))
         add_registered_libraries_of (self, file);
     }
   if (files->len == n_before && !self->error)
