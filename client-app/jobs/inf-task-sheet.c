@@ -12,6 +12,7 @@
 /* A large table is loaded less often, so that this takes a small part of the time. */
 #define PAUSE_FACTOR 4
 #define MIN_PAUSE_MS 300
+#define MAX_PAUSE_MS 5000
 
 /**
  * InfTaskSheet:
@@ -96,8 +97,8 @@ end_request (InfTaskSheet *self, GError *error)
       g_clear_pointer (&self->version, g_free);
     }
   else
-    self->pause_id
-        = g_timeout_add_once ((guint)MAX (PAUSE_FACTOR * taken_ms, MIN_PAUSE_MS), end_pause, self);
+    self->pause_id = g_timeout_add_once (
+        (guint)CLAMP (PAUSE_FACTOR * taken_ms, MIN_PAUSE_MS, MAX_PAUSE_MS), end_pause, self);
   g_signal_emit_by_name (self, "loaded");
 }
 
