@@ -41,7 +41,8 @@ on_call (InfDesktopNode *node, const char *method, GVariant *arguments, gpointer
   const GPtrArray *jobs = user_data;
   const char *wanted;
 
-  if (!g_str_equal (method, "Jobs1.Get"))
+  gboolean is_summary = g_str_equal (method, "Jobs1.GetSummary");
+  if (!is_summary && !g_str_equal (method, "Jobs1.Get"))
     return;
   g_variant_get (arguments, "(&s)", &wanted);
   for (guint i = 0; i < jobs->len; i++)
@@ -49,8 +50,12 @@ on_call (InfDesktopNode *node, const char *method, GVariant *arguments, gpointer
       const char *id = "";
 
       g_variant_lookup (jobs->pdata[i], "id", "&s", &id);
-      if (g_str_equal (id, wanted))
-        inf_desktop_node_answer (node, method, g_variant_new ("(@a{sv})", jobs->pdata[i]));
+      if (!g_str_equal (id, wanted))
+        continue;
+      GVariant *reply = is_summary
+                            ? g_variant_new ("(@a{sv}but)", jobs->pdata[i], FALSE, 0, (guint64)0)
+                            : g_variant_new ("(@a{sv})", jobs->pdata[i]);
+      inf_desktop_node_answer (node, method, reply);
     }
 }
 
