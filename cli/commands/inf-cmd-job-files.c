@@ -3,6 +3,8 @@
 #include "cli/inf-list.h"
 #include "cli/inf-terminal.h"
 #include "cli/job/inf-live-copy.h"
+#include "common/inf-error.h"
+#include "common/inf-hint.h"
 
 #include <errno.h>
 
@@ -90,15 +92,20 @@ run_get (char **arguments, GError **error)
   copy = inf_live_copy_new (jobs, job, path, opt_host, NULL);
   if (!copy || inf_live_copy_is_one_named_file (copy))
     return status;
+  /* A host decides what is a folder, and its code may go only into one that the user has chosen. */
   g_clear_error (error);
-  return inf_live_copy_run (copy, NULL, error);
+  inf_error_set (error, INF_ERROR_INVALID,
+                 "'%s' is a folder or a pattern" INF_HINT
+                 "to copy its files, add --to and a new folder",
+                 path);
+  return INF_EXIT_FAILURE;
 }
 
 static const GOptionEntry get_options[] = {
   { "host", 0, 0, G_OPTION_ARG_STRING, &opt_host,
     "Read from host NAME (default: the first host that has the file)", "NAME" },
   { "to", 0, 0, G_OPTION_ARG_FILENAME, &opt_to,
-    "Copy to the new folder DIR (default: JOB-files, or print a single file)", "DIR" },
+    "Copy to the new folder DIR (default: print a single file)", "DIR" },
   G_OPTION_ENTRY_NULL,
 };
 
@@ -116,10 +123,10 @@ const InfCommand inf_commands_job_files[] = {
   { .name = "job get",
     .arguments = "JOB PATH",
     .summary = "Print a file from a running job, or copy several",
-    .details = "If PATH is a folder or a quoted pattern, its files are copied into a new folder. "
+    .details = "With --to, PATH may be a folder or a quoted pattern. "
                "Links and files that tools would run, such as Git's, are left out.",
     .examples = "infinity job get melt-1 solver.log | tail\n"
-                "infinity job get melt-1 frames\n"
+                "infinity job get melt-1 frames --to so-far\n"
                 "infinity job get melt-1 '*.png' --to pictures",
     .options = get_options,
     .min_arguments = 2,

@@ -22,7 +22,6 @@
 /* Copies files from a running job into a new folder. A host has chosen every name and size. So only
  * regular files are created, without execute permission, and none grows beyond its listed size. */
 
-#define MAX_FOLDER_NUMBER 10000
 /* Each file and folder takes at least this much of the disk. */
 #define BLOCK_BYTES 4096
 
@@ -271,27 +270,14 @@ check_space (InfLiveCopy *self, const char *parent, GError **error)
                         available);
 }
 
-/* Returns: (transfer full) (nullable): the path of the new folder */
-static char *
-make_folder (const InfLiveCopy *self, const char *wanted, GError **error)
+static gboolean
+make_folder (const char *folder, GError **error)
 {
-  g_autofree char *folder
-      = wanted ? g_strdup (wanted) : g_strconcat (self->job->name, "-files", NULL);
-
-  for (guint number = 2; mkdir (folder, 0777) != 0; number++)
-    {
-      if (errno == EEXIST && wanted)
-        inf_error_set (error, INF_ERROR_EXISTS, "'%s' exists; name a new folder", folder);
-      else if (errno != EEXIST || number > MAX_FOLDER_NUMBER)
-        inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", folder);
-      else
-        {
-          inf_set_string (&folder, g_strdup_printf ("%s-files-%u", self->job->name, number));
-          continue;
-        }
-      return NULL;
-    }
-  return g_steal_pointer (&folder);
+  if (mkdir (folder, 0777) == 0)
+    return TRUE;
+  if (errno == EEXIST)
+    return inf_error_set (error, INF_ERROR_EXISTS, "'%s' exists; name a new folder", folder);
+  return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", folder);
 }
 
 static void
@@ -438,7 +424,7 @@ report (const InfLiveCopy *self, const char *folder)
 
 /**
  * inf_live_copy_run:
- * @folder: (nullable): must not exist; %NULL for one in the current directory, named after the job
+ * @folder: must not exist
  *
  * Copies the files, and reports what it has copied, also after an error.
  *
@@ -447,19 +433,16 @@ report (const InfLiveCopy *self, const char *folder)
 int
 inf_live_copy_run (InfLiveCopy *self, const char *folder, GError **error)
 {
-  g_autofree char *absolute = g_canonicalize_filename (folder ?: "new", NULL);
+  g_autofree char *absolute = g_canonicalize_filename (folder, NULL);
   g_autofree char *parent = g_path_get_dirname (absolute);
 
-  if (!check_space (self, parent, error))
-    return INF_EXIT_FAILURE;
-  g_autofree char *created = make_folder (self, folder, error);
-  if (!created)
+  if (!check_space (self, parent, error) || !make_folder (folder, error))
     return INF_EXIT_FAILURE;
 
   self->progress = inf_progress_new_delayed ();
-  gboolean is_copied = copy_files (self, created, error);
+  gboolean is_copied = copy_files (self, folder, error);
   inf_progress_hide (self->progress);
-  report (self, created);
+  report (self, folder);
   if (!is_copied)
     return INF_EXIT_FAILURE;
   if (!is_list_full (self))
