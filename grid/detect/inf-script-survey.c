@@ -241,11 +241,13 @@ check_sbatch (const InfScriptSurvey *self, const InfJobSpec *spec, InfScriptProb
 static void
 check_ranks (const InfScriptSurvey *self, InfScriptProblems *problems)
 {
+  g_autofree char *quoted = inf_hint_quote (self->directive.file ?: "");
+
   if (self->directive.name)
     inf_script_problems_add (problems,
                              "the %s lines of '%s' would be ignored; name the script as the job's "
-                             "only program" INF_HINT "run 'infinity submit %s'",
-                             self->directive.name, self->directive.file, self->directive.file);
+                             "only program" INF_HINT "run: infinity submit %s",
+                             self->directive.name, self->directive.file, quoted);
   else if (self->launcher.name || self->foreign_launcher.name)
     inf_script_problems_add (problems,
                              "%s cannot run in this job, because Infinity starts its ranks; run "

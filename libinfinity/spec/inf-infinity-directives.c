@@ -334,6 +334,10 @@ set_field (const InfJobSpec *given, InfJobSpec *wanted, const InfField *field, G
     return require_user (given->is_unencrypted, "turn off encryption", "--unencrypted", error);
   if (has_given_tasks (given, field))
     return TRUE;
+  /* Its values would count as the user's arguments, which name the files to send. */
+  if (g_str_equal (field->name, "sweep") && given->no_project)
+    return require_user (FALSE, "choose the arguments of a job without a project", "--sweep",
+                         error);
   if (g_str_equal (field->name, "env"))
     return add_variables (given, wanted, value, error);
   if (field->type == &inf_field_string)

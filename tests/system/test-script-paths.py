@@ -90,8 +90,31 @@ def doubtful_call_is_a_warning(grid):
     assert "will fail if the job reaches it" in printed and "--time" in printed and "ran\n" in printed, printed
 
 
+def sourced_file_is_protected_in_another_folder(grid):
+    write_job(grid, 'top=$PWD; d=$(mktemp -d); cp step.sh params.txt $d; cd $d; ./step.sh; echo "x=2" >$top/params.txt')
+    grid.script("p/step.sh", ". ./params.txt")
+    grid.write("p/params.txt", "x=1\n")
+    assert "params.txt" in grid.type("cd p; infinity run job.sh 2>&1 || true")
+    expect(grid.read("p/params.txt"), "x=1\n")
+
+
+def script_sends_nothing_without_a_project(grid):
+    grid.write("p/patients.csv", "private\n")
+    write_job(grid, "#INFINITY --sweep f=patients.csv\ncat $1")
+    assert "give --sweep on the command line" in grid.type("cd p; ! infinity run --no-project job.sh 2>&1")
+    grid.write("p/env.sh", "trap 'cat patients.csv' EXIT\n")
+    printed = grid.type("cd p; infinity run --no-project --input env.sh bash -c '. ./env.sh; true' 2>&1 || true")
+    assert "patients.csv" in printed and "private\n" not in printed, printed
+
+
+def nested_wrappers_end(grid):
+    write_job(grid, "exit; find ." + " -exec find" * 40)
+    assert "only a part" in grid.type("cd p; infinity run job.sh 2>&1")
+
+
 if __name__ == "__main__":
     run_cases({"all": [
         known_parts_are_expanded, uncertain_parts_are_guessed, guess_can_be_left_out,
         guess_and_private_file_have_separate_answers, hidden_script_is_not_evaluated,
-        folder_of_directive_is_asked_about, doubtful_call_is_a_warning]}, n_hosts=1)
+        folder_of_directive_is_asked_about, doubtful_call_is_a_warning,
+        sourced_file_is_protected_in_another_folder, script_sends_nothing_without_a_project, nested_wrappers_end]}, n_hosts=1)

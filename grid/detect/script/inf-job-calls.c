@@ -14,6 +14,8 @@
 #define MAX_READ_FILES 4096
 #define MAX_READ_BYTES (64 << 20)
 #define MAX_WRAPPERS 16
+/* Each later word may be the command of a wrapper, so nested ones multiply. */
+#define MAX_CALLS_PER_COMMAND 256
 /* The job has no such files of the user. */
 #define STARTUP_FILE "/\\.(bashrc|bash_profile|profile|zshrc)$|^/etc/(profile|bashrc$)"
 
@@ -35,6 +37,8 @@ typedef struct
   guint n_files;
   gsize read_bytes;
   guint n_wrappers;
+  guint n_calls; /* within the current command */
+  bool has_skipped_calls;
 } Walk;
 
 static void visit (Walk *walk, const InfJobCall *outer, char **argv);
@@ -129,6 +133,24 @@ get_script (Walk *walk, const char *path)
   return script;
 }
 
+/* Scripts copy the job's files to a folder that only the job has, and change to it. So a relative
+ * name that is not in the command's folder may be in the job's.
+ *
+ * Returns: (transfer full) (nullable): the absolute path of the script @name */
+static char *
+locate_script (Walk *walk, const InfJobCall *call, const char *name)
+{
+  g_autofree char *path = inf_job_call_locate (call, name);
+
+  if (*name == '/' || (path && get_script (walk, path)->real))
+    return g_steal_pointer (&path);
+  g_autofree char *dir = inf_job_spec_dup_script_dir (walk->spec);
+  g_autofree char *in_job = g_build_filename (dir, name, NULL);
+  g_autofree char *original = inf_job_call_locate (call, in_job);
+  bool is_copied = original && get_script (walk, original)->real;
+  return is_copied ? g_steal_pointer (&original) : g_steal_pointer (&path);
+}
+
 /* Reports @call, which runs the file @name, and then the file's commands.
  * @args: (nullable): %NULL if they are not known */
 static void
@@ -138,7 +160,7 @@ follow (Walk *walk, InfJobCall *call, const char *name, char **args, bool is_sou
   g_autofree char *path
       = *name == '/' && walk->running->len == 0 && g_file_test (name, G_FILE_TEST_EXISTS)
             ? g_strdup (name)
-            : inf_job_call_locate (call, name);
+            : locate_script (walk, call, name);
   bool is_startup_file = is_sourced && inf_pattern_matches (STARTUP_FILE, name);
   const Script script = path && !is_startup_file ? *get_script (walk, path) : (Script){};
   const char *text = script.text;
@@ -237,9 +259,12 @@ visit (Walk *walk, const InfJobCall *outer, char **argv)
   /* The `time` of a shell can call a function. */
   bool is_function = outer->argv && g_str_equal (*outer->argv, "time")
                      && inf_shell_has_function (call.shell, *argv);
+  bool is_beyond_limit = walk->n_wrappers >= MAX_WRAPPERS || walk->n_calls >= MAX_CALLS_PER_COMMAND;
 
-  if (is_function || walk->n_wrappers >= MAX_WRAPPERS)
+  walk->has_skipped_calls |= is_beyond_limit;
+  if (is_function || is_beyond_limit)
     return;
+  walk->n_calls++;
   walk->n_wrappers += outer->argv ? 1 : 0;
   if (!*argv || call.command->kind != INF_SHELL_PROGRAM || is_query)
     report (walk, &call, INF_CALL_OTHER);
@@ -273,11 +298,15 @@ visit (Walk *walk, const InfJobCall *outer, char **argv)
 static void
 on_command (InfShell *shell, const InfShellCommand *command, gpointer user_data)
 {
+  Walk *walk = user_data;
   g_autofree char **assignments = g_new0 (char *, command->argv - command->words + 1);
   const InfJobCall start = { .command = command, .shell = shell, .assignments = assignments };
 
   memcpy (assignments, command->words, sizeof (char *) * (gsize)(command->argv - command->words));
-  visit (user_data, &start, command->argv);
+  guint n_outer_calls = walk->n_calls;
+  walk->n_calls = 0;
+  visit (walk, &start, command->argv);
+  walk->n_calls = n_outer_calls;
 }
 
 /* @args: (nullable): %NULL if they are not known */
@@ -326,5 +355,5 @@ inf_job_calls_walk (const InfJobSpec *spec, const char *script, const InfJobCall
     run_program (shell, script, NULL);
   for (guint i = 0; !script && i <= spec->commands->len; i++)
     run_program (shell, inf_job_spec_get_program (spec, i), inf_job_spec_get_args (spec, i));
-  return !inf_shell_is_incomplete (shell) && is_within_limits (&walk);
+  return !inf_shell_is_incomplete (shell) && is_within_limits (&walk) && !walk.has_skipped_calls;
 }

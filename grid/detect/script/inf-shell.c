@@ -42,6 +42,12 @@ typedef struct
   bool was_called;
 } Function;
 
+typedef struct
+{
+  char *code;
+  char *file; /* that has set it, or NULL */
+} Trap;
+
 /* One shell process. */
 typedef struct
 {
@@ -92,6 +98,16 @@ function_free (gpointer data)
   g_free (function->name);
   g_free (function->file);
   g_free (function);
+}
+
+static void
+trap_free (gpointer data)
+{
+  Trap *trap = data;
+
+  g_free (trap->code);
+  g_free (trap->file);
+  g_free (trap);
 }
 
 static Function *
@@ -447,7 +463,9 @@ run_builtin (InfShell *self, const InfShellCommand *command)
       run_code (self, code);
     }
   else if (g_str_equal (name, "trap") && argv[1] && *argv[1] != '-')
-    g_ptr_array_add (self->process->traps, g_strdup (argv[1]));
+    g_ptr_array_add (
+        self->process->traps,
+        g_memdup2 (&(Trap){ g_strdup (argv[1]), g_strdup (self->file) }, sizeof (Trap)));
   /* Scripts test their input and exit, but then the job has no use for the rest either. */
   else if (g_str_equal (name, "return") || g_str_equal (name, "exit"))
     self->may_have_left |= *name == 'r' || self->n_branches == 0;
@@ -620,7 +638,14 @@ run_traps_and_other_functions (InfShell *self)
 
   self->n_branches++;
   for (guint i = 0; i < process->traps->len; i++)
-    run_subshell (self, NULL, process->traps->pdata[i]);
+    {
+      const Trap *trap = process->traps->pdata[i];
+      const char *file = self->file;
+
+      self->file = trap->file;
+      run_subshell (self, NULL, trap->code);
+      self->file = file;
+    }
   for (guint i = 0; i < process->definitions->len && !is_exhausted (self); i++)
     {
       Function *function = process->definitions->pdata[i];
@@ -668,7 +693,7 @@ inf_shell_run (InfShell *self, const char *path, const char *code, char **args, 
 {
   g_autoptr (GPtrArray) definitions = g_ptr_array_new_with_free_func (function_free);
   g_autoptr (GHashTable) functions = g_hash_table_new (g_str_hash, g_str_equal);
-  g_autoptr (GPtrArray) traps = g_ptr_array_new_with_free_func (g_free);
+  g_autoptr (GPtrArray) traps = g_ptr_array_new_with_free_func (trap_free);
   Process process = { definitions, functions, traps };
   InfShellVariables *saved = save_variables (self);
   const InfShell parent = *self;
