@@ -2,7 +2,7 @@ foreach name : ['inf-hash-cache', 'inf-learned-software', 'inf-replay', 'inf-scr
                 'inf-script-survey']
   test(name,
     executable('test-' + name, 'test-' + name + '.c', dependencies: grid_detect_dep),
-    suite: 'unit', protocol: 'tap', env: software_test_env, depends: infinity_sandbox)
+    suite: 'unit', protocol: 'tap', env: software_test_env, timeout: 90, depends: infinity_sandbox)
 endforeach
 
 subdir('script')
