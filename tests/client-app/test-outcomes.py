@@ -392,7 +392,7 @@ def check_download(grid):
 def check_delivery(grid):
     grid.use_folder("delivery")
     grid.type("mkdir ../graphs; echo old >../graphs/a")
-    grid.write("plot", "#!/bin/sh\ncd $(echo .. | rev); d=$(echo arg | rev); mkdir ${d}phs; echo new | tee ${d}phs/a '<b>&'")
+    grid.write("plot", "#!/bin/sh\ncd $(pwd | xargs dirname); d=$(echo gra | cat); mkdir ${d}phs; echo new | tee ${d}phs/a '<b>&'")
     name, _ = grid.run("./plot", 0)
     show_job(grid.job(name)["id"])
     grid.client.bring_to_front()
