@@ -2,6 +2,7 @@
 
 #include "cli/inf-daemon-connection.h"
 #include "cli/inf-exit.h"
+#include "common/inf-error.h"
 #include "libinfinity/spec/inf-activation.h"
 #include "libinfinity/spec/inf-job-script.h"
 #include "libinfinity/views/inf-script-view.h"
@@ -58,6 +59,12 @@ inf_job_inspection_apply_script (InfJobSpec *spec, GPtrArray *notices, GError **
   g_autoptr (GError) refusal = NULL;
 
   inf_job_script_apply (spec, spec->program, notices, &refusal);
+  /* Reading the commands of such a script would take seconds. */
+  if (g_error_matches (refusal, INF_ERROR, INF_ERROR_TOO_LARGE))
+    {
+      g_propagate_error (error, g_steal_pointer (&refusal));
+      return false;
+    }
   g_autoptr (InfJobSpec) copy = dup_with_variables (spec);
   copy->is_script = TRUE;
   /* The invalid directives may request GPUs. */

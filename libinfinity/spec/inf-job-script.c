@@ -118,7 +118,7 @@ inf_job_script_classify (const char *path)
  *   starts in the script's folder, unless the script is one of its inputs
  * @path: the absolute path of a job script
  * @notices: (nullable): gets those about ignored directives
- * @error: %INF_ERROR_INVALID
+ * @error: %INF_ERROR_INVALID or %INF_ERROR_TOO_LARGE
  *
  * Makes @spec the job that sbatch would make of the script: applies its directives, sends the
  * working directory, and copies the outputs back there. Blocks.
@@ -133,7 +133,7 @@ inf_job_script_apply (InfJobSpec *spec, const char *path, GPtrArray *notices, GE
   if (!text)
     return inf_error_set (error, INF_ERROR_INVALID, "cannot read job script '%s'", name);
   if (inf_script_text_is_too_long (path))
-    return inf_error_set (error, INF_ERROR_INVALID,
+    return inf_error_set (error, INF_ERROR_TOO_LARGE,
                           "job script '%s' is larger than the limit of %d MiB; move its data or "
                           "commands to another file",
                           name, INF_SCRIPT_MAX_MIB);
