@@ -55,13 +55,27 @@ set_up (Fixture *fixture, gconstpointer data)
   fixture->requests = g_ptr_array_new ();
 }
 
-static void
-assert_nothing_is_left (Fixture *fixture)
+static gboolean
+has_temporary_files (Fixture *fixture)
 {
   g_autofree char *path = g_build_filename (fixture->dir, "receiver", "tmp", NULL);
   g_autoptr (GDir) dir = g_dir_open (path, 0, NULL);
 
-  g_assert_null (g_dir_read_name (dir));
+  return g_dir_read_name (dir) != NULL;
+}
+
+/* A download that was cancelled deletes its file in its own thread. */
+static void
+assert_nothing_is_left (Fixture *fixture)
+{
+  gint64 deadline_us = g_get_monotonic_time () + 20 * G_TIME_SPAN_SECOND;
+
+  while (has_temporary_files (fixture) && g_get_monotonic_time () < deadline_us)
+    {
+      settle_main_context ();
+      g_usleep (1000);
+    }
+  g_assert_false (has_temporary_files (fixture));
 }
 
 static void
