@@ -215,8 +215,8 @@ test_command_lines (void)
   static const char *const refused[][2] = {
     { "mpirun -np 4 ./a", "mpirun cannot run in this job*" },
     { "/bin/sh -c 'cd x; env mpiexec -n 2 ./a'", "mpiexec cannot run in this job*" },
-    { "bash -x batch.sh", "*'infinity submit batch.sh'" },
-    { "./batch.py", "*'infinity submit batch.py'" },
+    { "bash -x batch.sh", "*run: infinity submit batch.sh" },
+    { "./batch.py", "*run: infinity submit batch.py" },
     { "./chain.sh 'a b'", "'chain.sh' calls sbatch*: infinity slurm bash *chain.sh 'a b'" },
     { "./again.sh",
       "'again.sh' calls sbatch*hint: add --workflow, as in: infinity submit --workflow *again.sh" },

@@ -825,7 +825,7 @@ test_administrators_link (Fixture *f, gconstpointer data)
     }
   shell (f, "mkdir -p tools home/app/bin home/app/share; touch home/app/share/x;"
             "cp /bin/true home/app/bin/tool; ln -s @/home/app/bin/tool tools/tool");
-  f->spec->args = g_strsplit (expand (f, "-c @/tools/tool"), " ", -1);
+  inf_set_strv (&f->spec->args, g_strsplit (expand (f, "-c @/tools/tool"), " ", -1));
   /* To root, every link is a user's link. */
   g_assert_no_errno (seteuid (NOBODY_UID));
 
