@@ -127,7 +127,7 @@ test_refusals_cost_nothing (void)
                  "infinity submit gpu.sh || infinity run bash job.sh ||\n"
                  "  (mkdir .ssh; cd .ssh; infinity submit ../job.sh) ||\n"
                  "  infinity jobs --all -q | cmp - before",
-                 "*a job with GPUs runs on one host*'infinity submit job.sh'\n"
+                 "*a job with GPUs runs on one host*run: infinity submit job.sh\n"
                  "*holds keys*--input\n");
   assert_prints ("job '#SBATCH -n 2\nsrun -n 3 ./ranks'\n"
                  "infinity submit ./job || infinity jobs --all -q | cmp - before",
