@@ -8,6 +8,8 @@
  * can see, so nothing scrolls and no path is shortened. Each screenful gets a dialog of its own. */
 
 #define LIST_WIDTH_CHARS 30
+/* Pango takes seconds to wrap a much longer word, if it tries word boundaries first. */
+#define MAX_WORD_WRAP_BYTES 300
 #define PANELS_HEIGHT 96 /* the part of a screen that a desktop may cover, in pixels */
 #define DEFAULT_SCREEN_HEIGHT 720
 /* Longer than a double click, whose second half would approve a page that has just appeared. */
@@ -48,12 +50,13 @@ static GtkLabel *
 append_label (GtkWidget *box, const char *text, const char *css_class)
 {
   g_autoptr (PangoAttrList) attributes = pango_attr_list_new ();
+  PangoWrapMode mode = strlen (text) > MAX_WORD_WRAP_BYTES ? PANGO_WRAP_CHAR : PANGO_WRAP_WORD_CHAR;
 
   /* A hyphen at the end of a line would look like a part of the path. */
   pango_attr_list_insert (attributes, pango_attr_insert_hyphens_new (FALSE));
-  GtkWidget *label = g_object_new (GTK_TYPE_LABEL, "label", text, "xalign", 0.0, "wrap", TRUE,
-                                   "wrap-mode", PANGO_WRAP_WORD_CHAR, "max-width-chars",
-                                   LIST_WIDTH_CHARS, "attributes", attributes, NULL);
+  GtkWidget *label
+      = g_object_new (GTK_TYPE_LABEL, "label", text, "xalign", 0.0, "wrap", TRUE, "wrap-mode", mode,
+                      "max-width-chars", LIST_WIDTH_CHARS, "attributes", attributes, NULL);
   gtk_widget_add_css_class (label, css_class);
   gtk_box_append (GTK_BOX (box), label);
   return GTK_LABEL (label);
