@@ -56,6 +56,7 @@ typedef struct
   guint n_evaluations;
   guint n_queries;
   gboolean is_in_installed_script;
+  GSList *running_scripts; /* the paths of the shell scripts around the current command */
   gboolean is_conditional;
   guint depth;
   guint n_steps;

@@ -92,17 +92,27 @@ note_hidden_activation (InfScan *scan, const InfScanContext *context, const char
     inf_scan_command (scan, context, (const char *const[]){ "conda", NULL });
 }
 
+/* A script may call itself for a part of its work. Deeper calls show no other commands. */
+static gboolean
+is_running_twice (const InfScan *scan, const char *path)
+{
+  const GSList *first = g_slist_find_custom (scan->running_scripts, path, (GCompareFunc)strcmp);
+
+  return first && g_slist_find_custom (first->next, path, (GCompareFunc)strcmp);
+}
+
 /* @args: (nullable): as for inf_shell_source() */
 static void
 scan_file (Shell *shell, const InfScanContext *context, const char *path, char **args,
            gboolean is_sourced)
 {
   InfScan *scan = shell->scan;
-  g_autofree char *text = inf_scan_read (scan, path);
+  g_autofree char *text = is_running_twice (scan, path) ? NULL : inf_scan_read (scan, path);
   gboolean was_installed = scan->is_in_installed_script;
 
   if (!text)
     return;
+  scan->running_scripts = g_slist_prepend (scan->running_scripts, (char *)path);
   scan->is_in_installed_script = !inf_job_spec_sends_path (scan->spec, scan->findings, path)
                                  && !g_str_equal (path, scan->spec->program);
   if (is_sourced)
@@ -111,6 +121,7 @@ scan_file (Shell *shell, const InfScanContext *context, const char *path, char *
     inf_shell_run (shell->evaluator, path, text, args, NULL);
   note_hidden_activation (scan, context, text);
   scan->is_in_installed_script = was_installed;
+  scan->running_scripts = g_slist_delete_link (scan->running_scripts, scan->running_scripts);
 }
 
 static void
