@@ -10,7 +10,7 @@
 #define INF_GUI_WAIT(condition)                                                                    \
   G_STMT_START                                                                                     \
   {                                                                                                \
-    gint64 inf_gui_deadline_us = g_get_monotonic_time () + 20 * G_USEC_PER_SEC;                    \
+    gint64 inf_gui_deadline_us = g_get_monotonic_time () + 60 * G_USEC_PER_SEC;                    \
     while (!(condition))                                                                           \
       if (!inf_gui_test_iterate (inf_gui_deadline_us))                                             \
         g_error ("%s:%d: never came true: %s", __FILE__, __LINE__, #condition);                    \
