@@ -92,7 +92,7 @@ note_hidden_activation (InfScan *scan, const InfScanContext *context, const char
     inf_scan_command (scan, context, (const char *const[]){ "conda", NULL });
 }
 
-/* A script may call itself for a part of its work. Deeper calls show no other commands. */
+/* A script may call itself for a part of its work. Deeper calls rarely add commands. */
 static gboolean
 is_running_twice (const InfScan *scan, const char *path)
 {
