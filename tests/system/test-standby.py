@@ -315,11 +315,11 @@ def commands_reach_its_jobs(grid):
 
 def its_job_can_be_extended(grid):
     begin_evening(grid)
-    grid.type("infinity submit --name longer --time 15s sleep 17")
+    grid.type("infinity submit --name longer --time 40s sleep 42")
     await_state(grid, "ready")
     grid.type("infinity disconnect --stop")
     set_paused(grid, False)
-    poll(lambda: any(grid.type("pgrep -f '[s]leep 17$' || true", host) for host in HOSTS), lambda: "it does not start")
+    poll(lambda: any(grid.type("pgrep -f '[s]leep 42$' || true", host) for host in HOSTS), lambda: "it does not start")
     grid.type("infinity connect")
     await_states(grid, {"longer-1": "running"})
     await_state(grid, "ready")
