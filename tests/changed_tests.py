@@ -30,6 +30,12 @@ def read_table():
     return rows
 
 
+def read_costly():
+    """Returns the names in costly.txt."""
+    lines = (TESTS_DIR / "costly.txt").read_text(encoding="utf-8").splitlines()
+    return {line for line in lines if line and not line.startswith("#")}
+
+
 def read_sources(build_dir):
     """Returns the source files of each program in the build tree."""
     sources = {}

@@ -12,7 +12,7 @@ import subprocess
 import sys
 import time
 
-from changed_tests import list_changed_files, select_changed
+from changed_tests import list_changed_files, read_costly, select_changed
 
 SOURCE_DIR = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 N_CORES = len(os.sched_getaffinity(0))
@@ -35,6 +35,7 @@ def parse_options():
     parser.add_argument("--changed-since", help=argparse.SUPPRESS)
     parser.add_argument("--lacking", nargs=2, action="append", default=[], help=argparse.SUPPRESS)
     parser.add_argument("--all", action="store_true", help="include the suites 'long' and 'slow'")
+    parser.add_argument("--skip-costly", action="store_true", help="leave out the tests in tests/costly.txt")
     parser.add_argument("suites", nargs="*", metavar="SUITE", help="run only these suites, in full")
     return parser, parser.parse_args()
 
@@ -55,6 +56,9 @@ def select_tests(parser, options):
             parser.error(f"unknown suite '{suite}'; the suites are: {', '.join(sorted(known))}")
     if options.changed_since:
         tests = select_changed(tests, options.build_dir, list_changed_files(options.changed_since))
+    if options.skip_costly:
+        costly = read_costly()
+        tests = [test for test in tests if test["name"] not in costly]
     if options.suites:
         return [test for test in tests if test["suite"] & set(options.suites)]
     return [test for test in tests if options.all or not test["suite"] & NOT_BY_DEFAULT]

@@ -12,7 +12,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = pathlib.Path(sys.argv.pop(1))
 sys.path.insert(0, str(ROOT / "tests"))
 
-from changed_tests import read_table, select_changed
+from changed_tests import read_costly, read_table, select_changed
 
 TESTS = json.loads((BUILD / "meson-info" / "intro-tests.json").read_text(encoding="utf-8"))
 
@@ -34,6 +34,12 @@ class Folders(unittest.TestCase):
         changed = [folder / "meson.build" for folder in folders] + [path / "file" for path, _ in read_table()]
         wanted = list_suite("long") | list_suite("sanitized") | list_suite("fuzz")
         self.assertEqual(wanted - select(*changed), set(), "add these tests to tests/folders.txt")
+
+    def test_every_costly_test_exists(self):
+        # Some tests exist only with the desktop's programs, or without the sanitizers.
+        definitions = "".join(path.read_text(encoding="utf-8") for path in (ROOT / "tests").rglob("meson.build"))
+        unknown = read_costly() - {test["name"] for test in TESTS}
+        self.assertEqual({name for name in unknown if f"'{name}'" not in definitions}, set())
 
     def test_folder_selects_its_mirror_and_its_rows(self):
         selected = select("discovery/dht/inf-dht.c")

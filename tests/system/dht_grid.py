@@ -33,9 +33,12 @@ Result = collections.namedtuple("Result", "status out err seconds")
 def poll(condition, description):
     """`description` is a function that describes the last state, for the error message."""
     deadline = time.monotonic() + TIMEOUT_S
+    pause_s = 0.1
     while not condition():
         assert time.monotonic() < deadline, f"timed out: {description()}"
-        time.sleep(0.2)
+        time.sleep(pause_s)
+        # Most conditions start processes, so long waits poll less often.
+        pause_s = min(1.2 * pause_s, 0.8)
 
 
 def at_once(function, items):
