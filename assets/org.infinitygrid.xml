@@ -705,6 +705,11 @@
     <method name="List">
       <arg name="results" type="aa{sv}" direction="out"/>
     </method>
+    <!-- Like List, but the lists of files and notices are empty, so the reply does not grow with
+         the jobs' files. -->
+    <method name="ListSummaries">
+      <arg name="results" type="aa{sv}" direction="out"/>
+    </method>
     <method name="Get">
       <arg name="name" type="s" direction="in"/>
       <arg name="result" type="a{sv}" direction="out"/>

@@ -142,7 +142,7 @@ query_node (InfWords words)
       {
         InfDBusResults1 *results = inf_client_get_results (client, NULL);
         if (results)
-          inf_dbus_results1_call_list_sync (results, &rows, NULL, NULL);
+          inf_dbus_results1_call_list_summaries_sync (results, &rows, NULL, NULL);
         break;
       }
     case INF_WORDS_FILES:

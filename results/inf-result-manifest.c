@@ -137,6 +137,7 @@ static const InfField input_fields[] = {
 static const InfRecordType input_type
     = { "input file", INF_FIELDS (Input, input_fields), .check = set_kind };
 
+/* inf-result-index.c stores the same values of an output. */
 static const InfField file_fields[] = {
   { "path", INF_STRING (Output, entry.path), .is_valid = inf_job_path_is_safe },
   { "size-bytes", INF_UINT64 (Output, entry.object.size_bytes) },
@@ -419,6 +420,20 @@ inf_result_manifest_add_missing (InfResultManifest *manifest, const char *path,
   missing->host = *host;
   missing->cause = inf_missing_cause_new (reason);
   g_ptr_array_add (manifest->missing, missing);
+}
+
+/* Returns: the number of outputs that were not retrieved, without a job script's scratch files */
+guint64
+inf_result_manifest_count_missing (const InfResultManifest *manifest)
+{
+  return manifest->n_missing - manifest->n_temporary;
+}
+
+/* Returns whether the job succeeded, and no output is missing. */
+bool
+inf_result_manifest_is_complete (const InfResultManifest *manifest)
+{
+  return g_str_equal (manifest->state, "done") && inf_result_manifest_count_missing (manifest) == 0;
 }
 
 /* Returns: (transfer none): the output patterns that the user gave, which can name code and hidden

@@ -194,6 +194,8 @@ extern const InfRecordType inf_result_missing_type;
 InfResultManifest *inf_result_manifest_new (const char *job_id, const char *job_name,
                                             const char *state, const char *program);
 
+guint64 inf_result_manifest_count_missing (const InfResultManifest *manifest);
+bool inf_result_manifest_is_complete (const InfResultManifest *manifest);
 char **inf_result_manifest_get_users_patterns (const InfResultManifest *manifest);
 
 InfResultManifestHost *inf_result_manifest_add_host (InfResultManifest *manifest,

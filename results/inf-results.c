@@ -32,7 +32,7 @@ struct _InfResults
   char *dir;
   InfProvenance *provenance;
   GMutex lock;       /* protects @sizes */
-  GHashTable *sizes; /* "NAME/CTIME" of a manifest → guint64, as of the last total; or NULL */
+  GHashTable *sizes; /* a result's name → KnownSize */
 };
 
 /**
@@ -51,6 +51,7 @@ inf_results_new (const char *dir, InfProvenance *provenance)
   results->dir = g_strdup (dir);
   results->provenance = inf_provenance_ref (provenance);
   g_mutex_init (&results->lock);
+  results->sizes = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
   return results;
 }
 
@@ -69,7 +70,7 @@ inf_results_unref (InfResults *results)
   g_free (results->dir);
   inf_provenance_unref (results->provenance);
   g_mutex_clear (&results->lock);
-  g_clear_pointer (&results->sizes, g_hash_table_unref);
+  g_hash_table_unref (results->sizes);
   g_free (results);
 }
 
@@ -211,7 +212,7 @@ inf_results_finish (InfResults *results, const char *name, const InfResultManife
     return FALSE;
   if (!write_file (folder, INF_RESULTS_MANIFEST, json, error))
     return FALSE;
-  inf_result_index_save (results, name, manifest->outputs);
+  inf_result_index_save (results, name, manifest);
   return TRUE;
 }
 
@@ -360,6 +361,25 @@ load_manifest (int dir_fd, GError **error)
                                         (gssize)g_bytes_get_size (json), error);
 }
 
+/* Like inf_results_load(), but always reads manifest.json. */
+InfResultManifest *
+inf_results_parse_manifest (InfResults *results, const char *name, GError **error)
+{
+  inf_autofd int dir_fd = inf_results_open_folder (results, name, error);
+
+  if (dir_fd < 0)
+    return NULL;
+  if (faccessat (dir_fd, INF_RESULTS_MANIFEST, F_OK, 0) != 0 && errno == ENOENT)
+    {
+      inf_error_set (error, INF_ERROR_NOT_FOUND, "result '%s' is not finished yet", name);
+      return NULL;
+    }
+  InfResultManifest *manifest = load_manifest (dir_fd, error);
+  if (!manifest)
+    g_prefix_error (error, "result '%s': ", name);
+  return manifest;
+}
+
 /**
  * inf_results_load:
  * @error: #INF_ERROR_NOT_FOUND, or #INF_ERROR_CORRUPT if the manifest was changed
@@ -373,17 +393,10 @@ inf_results_load (InfResults *results, const char *name, GError **error)
 
   if (dir_fd < 0)
     return NULL;
-  if (faccessat (dir_fd, INF_RESULTS_MANIFEST, F_OK, 0) != 0 && errno == ENOENT)
-    {
-      inf_error_set (error, INF_ERROR_NOT_FOUND, "result '%s' is not finished yet", name);
-      return NULL;
-    }
-  InfResultManifest *manifest = load_manifest (dir_fd, error);
+  InfResultManifest *manifest = inf_result_index_load_manifest (dir_fd)
+                                    ?: inf_results_parse_manifest (results, name, error);
   if (!manifest)
-    {
-      g_prefix_error (error, "result '%s': ", name);
-      return NULL;
-    }
+    return NULL;
   /* Earlier releases have renamed the result of a retried job to NAME.attemptN. */
   inf_set_string (&manifest->job_name, g_strdup (name));
   return manifest;
@@ -531,39 +544,49 @@ inf_results_get_size_bytes (InfResults *results, const char *name)
   return size_bytes;
 }
 
-/* Returns the size of all results. Blocks while it measures those that may have changed since the
- * last call. */
+typedef struct
+{
+  gint64 manifest_ctime_ns;
+  gint64 folder_ctime_ns;
+  guint64 size_bytes;
+} KnownSize;
+
+/* Like inf_results_get_size_bytes(), but measures a finished result only if it may have changed
+ * since the last call. A change in one of its subfolders is not noticed. */
+guint64
+inf_results_estimate_size_bytes (InfResults *results, const char *name)
+{
+  inf_autofd int dir_fd = inf_results_open_folder (results, name, NULL);
+  struct stat folder, manifest;
+
+  if (fstat (dir_fd, &folder) != 0
+      || fstatat (dir_fd, INF_RESULTS_MANIFEST, &manifest, AT_SYMLINK_NOFOLLOW) != 0)
+    return 0;
+  /* Replaced files arrive after the manifest. */
+  if (inf_result_file_exists (dir_fd, INF_RESULTS_BACKUP))
+    return inf_results_get_size_bytes (results, name);
+
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&results->lock);
+  const KnownSize *known = g_hash_table_lookup (results->sizes, name);
+  KnownSize now = { inf_file_time_from_timespec (&manifest.st_ctim),
+                    inf_file_time_from_timespec (&folder.st_ctim) };
+  if (known && known->manifest_ctime_ns == now.manifest_ctime_ns
+      && known->folder_ctime_ns == now.folder_ctime_ns)
+    return known->size_bytes;
+  now.size_bytes = inf_results_get_size_bytes (results, name);
+  g_hash_table_insert (results->sizes, g_strdup (name), g_memdup2 (&now, sizeof now));
+  return now.size_bytes;
+}
+
+/* Returns: the sum of inf_results_estimate_size_bytes() over all results. Blocks */
 guint64
 inf_results_get_total_bytes (InfResults *results)
 {
-  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&results->lock);
-  g_autoptr (GHashTable) previous = results->sizes;
   g_auto (GStrv) names = inf_results_list (results, NULL);
   guint64 total_bytes = 0;
 
-  results->sizes = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
   for (char **name = names; name && *name; name++)
-    {
-      g_autofree char *path = g_build_filename (results->dir, *name, INF_RESULTS_MANIFEST, NULL);
-      g_autofree char *backup = g_build_filename (results->dir, *name, INF_RESULTS_BACKUP, NULL);
-      struct stat status;
-
-      if (lstat (path, &status) != 0)
-        continue;
-      /* Replaced files arrive after the manifest, so the size of such a result is not cached. */
-      if (lstat (backup, &(struct stat){ 0 }) == 0)
-        {
-          total_bytes += inf_results_get_size_bytes (results, *name);
-          continue;
-        }
-      char *key = g_strdup_printf ("%s/%" G_GINT64_FORMAT, *name,
-                                   inf_file_time_from_timespec (&status.st_ctim));
-      const guint64 *known = previous ? g_hash_table_lookup (previous, key) : NULL;
-      guint64 size_bytes = known ? *known : inf_results_get_size_bytes (results, *name);
-
-      g_hash_table_insert (results->sizes, key, g_memdup2 (&size_bytes, sizeof size_bytes));
-      total_bytes += size_bytes;
-    }
+    total_bytes += inf_results_estimate_size_bytes (results, *name);
   return total_bytes;
 }
 
@@ -616,5 +639,8 @@ inf_results_remove (InfResults *results, const char *name, GError **error)
   /* Remove the manifest first, so that an interrupted removal does not leave a partial result. */
   if (g_unlink (manifest) != 0 && !g_file_test (path, G_FILE_TEST_IS_DIR))
     return inf_error_set (error, INF_ERROR_NOT_FOUND, "no result named '%s'", name);
+  g_mutex_lock (&results->lock);
+  g_hash_table_remove (results->sizes, name);
+  g_mutex_unlock (&results->lock);
   return inf_tree_remove (path, error);
 }

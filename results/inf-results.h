@@ -37,6 +37,7 @@ gboolean inf_results_set_undelivered (InfResults *results, const char *name,
                                       gboolean is_undelivered, GError **error);
 gboolean inf_results_is_undelivered (InfResults *results, const char *name);
 guint64 inf_results_get_size_bytes (InfResults *results, const char *name);
+guint64 inf_results_estimate_size_bytes (InfResults *results, const char *name);
 guint64 inf_results_get_total_bytes (InfResults *results);
 GPtrArray *inf_results_verify (InfResults *results, const char *name, GError **error);
 int inf_results_open_output (InfResults *results, const char *name, const char *path,

@@ -21,7 +21,7 @@ static char *opt_to;
 static char *
 format_outputs (gconstpointer result)
 {
-  return g_strdup_printf ("%u", ((const InfResultView *)result)->outputs->len);
+  return g_strdup_printf ("%" G_GUINT64_FORMAT, ((const InfResultView *)result)->n_outputs);
 }
 
 static char *
@@ -271,6 +271,15 @@ print_total (const char *prefix, const GPtrArray *results)
                         size);
 }
 
+/* The usual table needs no result's files. */
+static gboolean
+fetch_list (InfDBusResults1 *results, GVariant **ret_list, GError **error)
+{
+  if (inf_list_options.is_json || inf_list_options.columns)
+    return inf_dbus_results1_call_list_sync (results, ret_list, NULL, error);
+  return inf_dbus_results1_call_list_summaries_sync (results, ret_list, NULL, error);
+}
+
 static int
 run_results (char **arguments, GError **error)
 {
@@ -304,7 +313,7 @@ run_results (char **arguments, GError **error)
     return deliver (name, arguments[1], error);
   if (name)
     return show_and_ask (results, name, error);
-  if (!inf_dbus_results1_call_list_sync (results, &list, NULL, error))
+  if (!fetch_list (results, &list, error))
     return INF_EXIT_FAILURE;
   all = inf_record_list_from_variant (&inf_result_view_type, list, error);
   if (!all)
@@ -339,7 +348,7 @@ remove_old (InfDBusResults1 *results, gint64 before_unix_us, GError **error)
   g_autoptr (GPtrArray) old = NULL;
   g_autoptr (GPtrArray) kept = inf_record_list_new ();
 
-  if (!inf_dbus_results1_call_list_sync (results, &list, NULL, error))
+  if (!inf_dbus_results1_call_list_summaries_sync (results, &list, NULL, error))
     return INF_EXIT_FAILURE;
   old = inf_record_list_from_variant (&inf_result_view_type, list, error);
   if (!old)

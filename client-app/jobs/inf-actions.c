@@ -264,8 +264,9 @@ on_response (InfJobActions *self, const char *response, GObject *dialog)
       Removal removal = { g_object_ref (self), g_object_ref (job) };
 
       call (self, results, "Remove", job->view.name, on_called);
-      inf_dbus_results1_call_list (results, inf_client_model_get_cancellable (self->model),
-                                   remove_earlier_results, g_memdup2 (&removal, sizeof removal));
+      inf_dbus_results1_call_list_summaries (
+          results, inf_client_model_get_cancellable (self->model), remove_earlier_results,
+          g_memdup2 (&removal, sizeof removal));
     }
 }
 

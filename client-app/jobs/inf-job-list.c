@@ -210,7 +210,8 @@ on_results_listed (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GVariant) reply = NULL;
   g_autoptr (GPtrArray) results = NULL;
 
-  if (inf_dbus_results1_call_list_finish (INF_DBUS_RESULTS1 (source), &reply, result, &error))
+  if (inf_dbus_results1_call_list_summaries_finish (INF_DBUS_RESULTS1 (source), &reply, result,
+                                                    &error))
     results = inf_record_list_from_variant (&inf_result_view_type, reply, &error);
   if (!results)
     {
@@ -286,8 +287,9 @@ on_page (GObject *source, GAsyncResult *result, gpointer user_data)
   if (g_variant_n_children (page) > 0 && self->n_loaded < total)
     load_page (self);
   else
-    inf_dbus_results1_call_list (inf_service_get_results (self->service), self->cancellable,
-                                 on_results_listed, g_object_ref (self));
+    inf_dbus_results1_call_list_summaries (inf_service_get_results (self->service),
+                                           self->cancellable, on_results_listed,
+                                           g_object_ref (self));
 }
 
 static void

@@ -52,6 +52,8 @@ static const InfField result_fields[] = {
     .help = "Whether it has files of the user that its outputs replaced" },
   { "has-undelivered", INF_BOOLEAN (InfResultView, has_undelivered), .flags = INF_FIELD_OPTIONAL,
     .help = "Whether some of its outputs were not delivered" },
+  { "output-count", INF_UINT64 (InfResultView, n_outputs), .flags = INF_FIELD_OPTIONAL,
+    .help = "The number of files and symbolic links" },
 };
 const InfRecordType inf_result_view_type
     = { "result", INF_FIELDS (InfResultView, result_fields), INF_RECORD_DICTIONARY };

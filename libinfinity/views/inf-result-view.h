@@ -52,6 +52,7 @@ typedef struct
   GPtrArray *notice_lists; /* of InfNoticeListView */
   gboolean has_originals;
   gboolean has_undelivered;
+  guint64 n_outputs;
 } InfResultView;
 
 typedef struct

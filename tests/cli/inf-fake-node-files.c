@@ -165,6 +165,7 @@ inf_fake_node_connect_files (InfFakeNode *fake)
 {
   const InfFakeMethod methods[] = {
     { fake->results, "handle-list", G_CALLBACK (on_list_results) },
+    { fake->results, "handle-list-summaries", G_CALLBACK (on_list_results) },
     { fake->results, "handle-get", G_CALLBACK (on_get_result) },
     { fake->results, "handle-verify", G_CALLBACK (on_verify) },
     { fake->results, "handle-export", G_CALLBACK (on_export) },

@@ -1,7 +1,9 @@
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 #include "common/inf-tree.h"
 #include "results/inf-result-index.h"
 
+#include <fcntl.h>
 #include <glib/gstdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -203,6 +205,74 @@ test_survives_truncation_while_open (Fixture *f, gconstpointer data)
   g_assert_null (inf_result_index_find_content (index, &content));
 }
 
+static void
+assert_loads (Fixture *f, const char *expected_json)
+{
+  g_autoptr (InfResultManifest) manifest = inf_results_load (f->results, "job-1", NULL);
+  g_autofree char *json = inf_result_manifest_to_json (manifest);
+
+  g_assert_cmpstr (json, ==, expected_json);
+}
+
+/* Gives an output of each kind a value in each field. Returns: (transfer full): the JSON */
+static char *
+finish_with_all_fields (Fixture *f)
+{
+  finish (f, MANY);
+  g_autoptr (InfResultManifest) manifest = inf_results_load (f->results, "job-1", NULL);
+  const InfTreeEntry input = { .path = "in", .object = get_content (1) };
+
+  for (guint i = 0; i < 3; i++)
+    {
+      InfResultManifestOutput *output = manifest->outputs->pdata[i];
+      const InfRecordType *type = &inf_result_output_types[output->entry.kind];
+
+      output->entry.mode = 0755;
+      output->entry.mtime_unix_ns = 5;
+      output->entry.write_mode = INF_WRITE_RESTARTED;
+      output->stays_in_result = TRUE;
+      output->merge.is_combined = TRUE;
+      output->task = g_strdup ("0.5");
+      for (guint k = 0; k < type->n_fields; k++)
+        g_assert_false (inf_field_is_omitted (&type->fields[k], output));
+    }
+  inf_result_manifest_add_input (manifest, &input);
+  inf_result_manifest_add_missing (manifest, "lost", &(InfPeerId){ { 1 } }, 0);
+  manifest->ended_unix_us = 7;
+  g_assert_true (inf_results_finish (f->results, "job-1", manifest, NULL));
+  return inf_result_manifest_to_json (manifest);
+}
+
+static void
+test_stands_for_the_manifest (Fixture *f, gconstpointer data)
+{
+  g_autofree char *json = finish_with_all_fields (f);
+  g_autofree char *folder = inf_results_get_path (f->results, "job-1");
+  inf_autofd int dir_fd = open (folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  g_autoptr (InfResultManifest) indexed = inf_result_index_load_manifest (dir_fd);
+  g_autoptr (InfResultIndex) index = inf_result_index_open (f->results, "job-1", NULL);
+  g_auto (InfResultSummary) summary = inf_result_index_get_summary (index);
+
+  g_assert_nonnull (indexed);
+  assert_loads (f, json);
+  g_assert_cmpstr (summary.job_id, ==, "id");
+  g_assert_cmpstr (summary.program, ==, "sim");
+  g_assert_cmpint (summary.ended_unix_us, ==, 7);
+  g_assert_cmpuint (summary.n_missing, ==, 1);
+  g_assert_false (summary.is_complete);
+}
+
+static void
+test_damage_does_not_reach_the_manifest (Fixture *f, gconstpointer data)
+{
+  g_autofree char *json = finish_with_all_fields (f);
+  inf_autofd int fd = open (f->index_path, O_WRONLY | O_CLOEXEC);
+
+  /* This is in the last path. */
+  g_assert_cmpint (pwrite (fd, "x", 1, stat_index (f).st_size - 1), ==, 1);
+  assert_loads (f, json);
+}
+
 #define ADD(name, func) g_test_add ("/result-index/" name, Fixture, NULL, set_up, func, tear_down)
 
 int
@@ -216,5 +286,7 @@ main (int argc, char **argv)
   ADD ("new-manifest", test_follows_a_new_manifest);
   ADD ("changes", test_notices_changes_by_the_user);
   ADD ("truncated", test_survives_truncation_while_open);
+  ADD ("whole-manifest", test_stands_for_the_manifest);
+  ADD ("damaged", test_damage_does_not_reach_the_manifest);
   return g_test_run ();
 }

@@ -8,6 +8,7 @@ handle_list (InfOp *op, GError **error)
 
 static const InfBusMethod methods[] = {
   { "List", G_CALLBACK (handle_list), INF_BUS_OP },
+  { "ListSummaries", G_CALLBACK (inf_ops_summarize_results), INF_BUS_OP },
   { "Get", G_CALLBACK (inf_ops_get_result), INF_BUS_OP },
   { "Verify", G_CALLBACK (inf_ops_verify_result), INF_BUS_OP },
   { "Export", G_CALLBACK (inf_ops_export_result), INF_BUS_OP },

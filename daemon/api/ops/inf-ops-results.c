@@ -21,6 +21,7 @@ typedef struct
 {
   const char *name; /* NULL for a list */
   guint limit;
+  bool has_files;
   char **undelivered; /* the names of the jobs with undelivered outputs */
 } Query;
 
@@ -32,12 +33,12 @@ query_in_thread (InfOp *op, GError **error)
   if (query->name)
     return inf_op_set_value (
         op, inf_view_describe_result (op->node, query->name, query->undelivered, error));
-  return inf_op_set_value (
-      op, inf_view_list_results (op->node, query->limit, query->undelivered, error));
+  return inf_op_set_value (op, inf_view_list_results (op->node, query->limit, query->has_files,
+                                                      query->undelivered, error));
 }
 
 static void
-run_query (InfOp *op, const char *name, guint limit, GError **error)
+run_query (InfOp *op, Query query, GError **error)
 {
   char **undelivered
       = inf_job_store_list_undelivered (inf_node_get_storage (op->node)->job_store, error);
@@ -45,7 +46,8 @@ run_query (InfOp *op, const char *name, guint limit, GError **error)
   if (!undelivered)
     return;
   inf_op_own (op, undelivered, (GDestroyNotify)g_strfreev);
-  inf_op_set_data (op, &(Query){ name, limit, undelivered }, sizeof (Query));
+  query.undelivered = undelivered;
+  inf_op_set_data (op, &query, sizeof query);
   inf_op_run_in_thread (op, query_in_thread, NULL);
 }
 
@@ -53,13 +55,20 @@ run_query (InfOp *op, const char *name, guint limit, GError **error)
 void
 inf_ops_list_results (InfOp *op, guint limit, GError **error)
 {
-  run_query (op, NULL, limit, error);
+  run_query (op, (Query){ .limit = limit, .has_files = true }, error);
+}
+
+/* Lists all results without their files. */
+void
+inf_ops_summarize_results (InfOp *op, GError **error)
+{
+  run_query (op, (Query){ .limit = G_MAXUINT }, error);
 }
 
 void
 inf_ops_get_result (InfOp *op, const char *name, GError **error)
 {
-  run_query (op, name, 0, error);
+  run_query (op, (Query){ .name = name }, error);
 }
 
 static gboolean

@@ -105,6 +105,7 @@ GVariant *inf_ops_read_task_log (InfNode *node, const char *text, guint index, g
 void inf_ops_cancel_tasks (InfOp *op, const char *text, const char *indices, GError **error);
 
 void inf_ops_list_results (InfOp *op, guint limit, GError **error);
+void inf_ops_summarize_results (InfOp *op, GError **error);
 void inf_ops_get_result (InfOp *op, const char *name, GError **error);
 void inf_ops_verify_result (InfOp *op, const char *name, GError **error);
 void inf_ops_export_result (InfOp *op, const char *name, const char *const *outputs,

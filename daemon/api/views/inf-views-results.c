@@ -1,5 +1,6 @@
 #include "daemon/api/views/inf-views.h"
 
+#include "results/inf-result-index.h"
 #include "results/inf-result-notice.h"
 
 /* These views read and parse manifests, so they are called in a thread. */
@@ -55,6 +56,13 @@ list_outputs (const InfResultManifest *manifest)
   return list;
 }
 
+static bool
+has_undelivered (InfResults *results, const char *name, char **undelivered)
+{
+  return g_strv_contains ((const char *const *)undelivered, name)
+         || inf_results_is_undelivered (results, name);
+}
+
 /* @saved: the notices in the result's folder; none for a list of results */
 static GVariant *
 describe_manifest (InfNode *node, const InfResultManifest *manifest, const GPtrArray *saved,
@@ -66,7 +74,6 @@ describe_manifest (InfNode *node, const InfResultManifest *manifest, const GPtrA
   g_autoptr (GPtrArray) notice_lists = inf_notice_list_views_new (saved);
   g_autoptr (GPtrArray) unmatched = inf_record_list_new ();
   g_autoptr (GPtrArray) notices = inf_record_list_new ();
-  guint64 n_missing = manifest->n_missing - manifest->n_temporary;
 
   inf_result_notice_add_patterns (unmatched, manifest);
   inf_notices_add_abridged (notices, saved);
@@ -79,45 +86,91 @@ describe_manifest (InfNode *node, const InfResultManifest *manifest, const GPtrA
     .program = manifest->program,
     .directory = path,
     .finished_unix = manifest->ended_unix_us,
-    .is_complete = g_str_equal (manifest->state, "done") && n_missing == 0,
+    .is_complete = inf_result_manifest_is_complete (manifest),
     .size_bytes = inf_results_get_size_bytes (results, manifest->job_name),
     .outputs = outputs,
+    .n_outputs = outputs->len,
     .missing = missing,
-    .n_missing = n_missing,
+    .n_missing = inf_result_manifest_count_missing (manifest),
     .notices = notices,
     .notice = text,
     .notice_lists = notice_lists,
     .has_originals = inf_results_has_originals (results, manifest->job_name),
-    .has_undelivered = g_strv_contains ((const char *const *)undelivered, manifest->job_name)
-                       || inf_results_is_undelivered (results, manifest->job_name),
+    .has_undelivered = has_undelivered (results, manifest->job_name, undelivered),
+  };
+  return inf_record_to_variant (&inf_result_view_type, &view);
+}
+
+/* Returns: (transfer floating) (nullable): the result with its files */
+static GVariant *
+describe_row (InfNode *node, const char *name, char **undelivered, GError **error)
+{
+  InfResults *results = inf_node_get_storage (node)->results;
+  g_autoptr (InfResultManifest) manifest = inf_results_load (results, name, error);
+  g_autoptr (GPtrArray) none = inf_record_list_new ();
+
+  return manifest ? describe_manifest (node, manifest, none, undelivered) : NULL;
+}
+
+/* Returns: (transfer floating) (nullable): the result without its files and notices */
+static GVariant *
+summarize_row (InfNode *node, const char *name, char **undelivered, GError **error)
+{
+  InfResults *results = inf_node_get_storage (node)->results;
+  g_autoptr (InfResultIndex) index = inf_result_index_open (results, name, error);
+
+  if (!index)
+    return NULL;
+  g_auto (InfResultSummary) summary = inf_result_index_get_summary (index);
+  g_autofree char *path = inf_results_get_path (results, name);
+  g_autoptr (GPtrArray) none = inf_record_list_new ();
+  const InfResultView view = {
+    .name = name,
+    .job = summary.job_id,
+    .program = summary.program,
+    .directory = path,
+    .finished_unix = summary.ended_unix_us,
+    .is_complete = summary.is_complete,
+    .size_bytes = inf_results_estimate_size_bytes (results, name),
+    .outputs = none,
+    .n_outputs = inf_result_index_get_totals (index).n_outputs,
+    .missing = none,
+    .n_missing = summary.n_missing,
+    .notices = none,
+    .notice = "",
+    .notice_lists = none,
+    .has_originals = inf_results_has_originals (results, name),
+    .has_undelivered = has_undelivered (results, name, undelivered),
   };
   return inf_record_to_variant (&inf_result_view_type, &view);
 }
 
 /**
  * inf_view_list_results:
+ * @has_files: whether each result lists its files and notices
  * @undelivered: the names of the jobs with undelivered outputs
  *
  * Returns: (transfer floating) (nullable): up to @limit results as `aa{sv}`, newest first; damaged
  *   ones are skipped
  */
 GVariant *
-inf_view_list_results (InfNode *node, guint limit, char **undelivered, GError **error)
+inf_view_list_results (InfNode *node, guint limit, bool has_files, char **undelivered,
+                       GError **error)
 {
   InfResults *results = inf_node_get_storage (node)->results;
   g_auto (GVariantBuilder) builder = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
   g_auto (GStrv) names = inf_results_list (results, error);
-  g_autoptr (GPtrArray) none = inf_record_list_new ();
 
   if (!names)
     return NULL;
   for (guint i = 0; names[i] && i < limit; i++)
     {
       g_autoptr (GError) skipped = NULL;
-      g_autoptr (InfResultManifest) manifest = inf_results_load (results, names[i], &skipped);
-      if (manifest)
-        g_variant_builder_add_value (&builder,
-                                     describe_manifest (node, manifest, none, undelivered));
+      GVariant *row = has_files ? describe_row (node, names[i], undelivered, &skipped)
+                                : summarize_row (node, names[i], undelivered, &skipped);
+
+      if (row)
+        g_variant_builder_add_value (&builder, row);
       else if (inf_error_is_not_found (skipped)) /* it may just have been removed */
         g_info ("%s", skipped->message);
       else

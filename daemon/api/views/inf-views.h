@@ -46,7 +46,8 @@ InfPreviewView *inf_view_describe_preview (const InfJobSpec *spec, InfJobFinding
 
 GVariant *inf_view_describe_result (InfNode *node, const char *name, char **undelivered,
                                     GError **error);
-GVariant *inf_view_list_results (InfNode *node, guint limit, char **undelivered, GError **error);
+GVariant *inf_view_list_results (InfNode *node, guint limit, bool has_files, char **undelivered,
+                                 GError **error);
 
 GVariant *inf_view_describe_file (InfNode *node, const InfStoreObject *object);
 GVariant *inf_view_list_files (InfNode *node);

@@ -64,7 +64,7 @@ open_result (InfClientFixture *fixture, GVariant *result)
 {
   inf_client_scenario_ready (fixture->node);
   g_variant_ref_sink (result);
-  inf_desktop_node_answer (fixture->node, "Results1.List",
+  inf_desktop_node_answer (fixture->node, "Results1.ListSummaries",
                            g_variant_new_parsed ("([%@a{sv}],)", result));
   inf_desktop_node_answer (fixture->node, "Results1.Get", g_variant_new ("(@a{sv})", result));
   g_variant_unref (result);
