@@ -330,12 +330,16 @@ inf_result_path_restore (const InfResultManifest *manifest, GPtrArray *outputs)
 
   g_assert (outputs->len == manifest->outputs->len);
   for (guint i = 0; i < outputs->len; i++)
-    {
-      InfResultManifestOutput *output = outputs->pdata[i];
+    if (is_moved_for_name (outputs->pdata[i]))
+      g_ptr_array_add (reserved, outputs->pdata[i]);
+  if (reserved->len == 0)
+    return;
 
-      if (is_moved_for_name (output))
-        g_ptr_array_add (reserved, output);
-      else
+  for (guint i = 0; i < outputs->len; i++)
+    {
+      const InfResultManifestOutput *output = outputs->pdata[i];
+
+      if (!is_moved_for_name (output))
         inf_result_manifest_add_output (placed, &output->entry, &output->host);
     }
   g_ptr_array_sort_with_data (reserved, compare_reserved, (gpointer)manifest);
