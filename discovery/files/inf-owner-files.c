@@ -270,8 +270,9 @@ forget_lost (InfOwnerFiles *owner_files)
   g_array_set_size (owner_files->lost, 0);
 }
 
-static gboolean
-wait_saved (InfOwnerFiles *owner_files, GError **error)
+/* Blocks until the changes to the list are on disk. Call it in a thread, before reporting one. */
+gboolean
+inf_owner_files_wait_saved (InfOwnerFiles *owner_files, GError **error)
 {
   if (!inf_db_wait_saved ())
     return inf_error_set (error, INF_ERROR_FAILED, "cannot sync '%s'", owner_files->path);
@@ -389,7 +390,7 @@ inf_owner_files_get_size_bytes (InfOwnerFiles *owner_files)
  * @name: "" keeps the existing name, if any
  * @error: #INF_ERROR_INVALID for an unsafe name, or as for inf_db_fail()
  *
- * Adds or renames a file. Nothing changes on failure.
+ * Adds or renames a file. Nothing changes on failure. See also inf_owner_files_wait_saved().
  */
 gboolean
 inf_owner_files_put (InfOwnerFiles *owner_files, const InfObjectId *id, const char *name,
@@ -408,8 +409,7 @@ inf_owner_files_put (InfOwnerFiles *owner_files, const InfObjectId *id, const ch
     return inf_error_set (error, INF_ERROR_INVALID, "invalid file name '%s'", name);
   forget_lost (owner_files);
   if (!changed.is_in_folder
-      && (!ensure_db (owner_files, error) || !write_row (owner_files->db, &changed, error)
-          || !wait_saved (owner_files, error)))
+      && (!ensure_db (owner_files, error) || !write_row (owner_files->db, &changed, error)))
     return FALSE;
   if (file)
     {
@@ -465,7 +465,7 @@ inf_owner_files_remove (InfOwnerFiles *owner_files, const InfObjectId *id, GErro
                           "cannot remove '%s': it is in use; wait for the job or transfer to end",
                           file->name);
   forget_lost (owner_files);
-  if (!delete_row (owner_files->db, id, error) || !wait_saved (owner_files, error))
+  if (!delete_row (owner_files->db, id, error))
     return FALSE;
   unlist (owner_files, file);
   return TRUE;

@@ -47,6 +47,7 @@ void inf_owner_files_free (InfOwnerFiles *owner_files);
 
 gboolean inf_owner_files_put (InfOwnerFiles *owner_files, const InfObjectId *id, const char *name,
                               gint64 added_unix_us, GError **error);
+gboolean inf_owner_files_wait_saved (InfOwnerFiles *owner_files, GError **error);
 gboolean inf_owner_files_remove (InfOwnerFiles *owner_files, const InfObjectId *id, GError **error);
 void inf_owner_files_show (InfOwnerFiles *owner_files, const InfObjectId *id,
                            const char *const *names, gint64 added_unix_us);

@@ -267,8 +267,11 @@ save_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *
   Work *work = task_data;
   GError *error = NULL;
 
-  if (inf_store_save (work->transfers->store, &work->info.object, work->info.to, work->saving,
-                      &error))
+  gboolean is_saved = inf_owner_files_wait_saved (work->transfers->owner_files, &error);
+  if (is_saved && work->info.to)
+    is_saved = inf_store_save (work->transfers->store, &work->info.object, work->info.to,
+                               work->saving, &error);
+  if (is_saved)
     g_task_return_boolean (task, TRUE);
   else
     g_task_return_error (task, error);
@@ -325,7 +328,7 @@ on_synced (GObject *source, GAsyncResult *result, gpointer user_data)
       && inf_owner_files_put (self->owner_files, &work->info.object, work->info.name,
                               g_get_real_time (), &error))
     g_signal_emit_by_name (self, "arrived", &work->info.object);
-  if (error || !work->info.to)
+  if (error)
     finish_transfer (work, error);
   else
     in_thread (work, save_in_thread, on_saved);

@@ -67,7 +67,7 @@ static const InfBusMethod methods[] = {
   { "ListRecipients", G_CALLBACK (inf_view_list_recipients) },
   { "CancelTransfer", G_CALLBACK (handle_cancel_transfer) },
   { "Save", G_CALLBACK (inf_ops_save_file), INF_BUS_OP },
-  { "Remove", G_CALLBACK (inf_ops_remove_file) },
+  { "Remove", G_CALLBACK (inf_ops_remove_file), INF_BUS_OP },
   { NULL },
 };
 

@@ -38,6 +38,12 @@ add_in_thread (InfOp *op, GError **error)
 }
 
 static gboolean
+wait_saved_in_thread (InfOp *op, GError **error)
+{
+  return inf_owner_files_wait_saved (inf_node_get_storage (op->node)->owner_files, error);
+}
+
+static gboolean
 list_added_file (InfOp *op, GError **error)
 {
   const InfStorage *storage = inf_node_get_storage (op->node);
@@ -51,7 +57,8 @@ list_added_file (InfOp *op, GError **error)
   if (!is_added)
     return FALSE;
   g_signal_emit_by_name (op->node, "file-added", &copying->id);
-  inf_op_return (op, g_variant_new_take_string (inf_sha256_to_hex (copying->id.bytes)), NULL);
+  inf_op_set_value (op, g_variant_new_take_string (inf_sha256_to_hex (copying->id.bytes)));
+  inf_op_run_in_thread (op, wait_saved_in_thread, NULL);
   return TRUE;
 }
 
@@ -85,8 +92,8 @@ inf_ops_save_file (InfOp *op, const char *file, const char *path, const char *co
     inf_op_run_in_thread (op, save_in_thread, NULL);
 }
 
-gboolean
-inf_ops_remove_file (InfNode *node, const char *file, GError **error)
+static gboolean
+remove_file (InfNode *node, const char *file, GError **error)
 {
   const InfStorage *storage = inf_node_get_storage (node);
   InfObjectId id;
@@ -97,6 +104,13 @@ inf_ops_remove_file (InfNode *node, const char *file, GError **error)
   return inf_owner_files_lookup (storage->owner_files, &id)
              ? inf_owner_files_remove (storage->owner_files, &id, error)
              : inf_store_remove_unneeded (storage->store, &id, error);
+}
+
+void
+inf_ops_remove_file (InfOp *op, const char *file, GError **error)
+{
+  if (remove_file (op->node, file, error))
+    inf_op_run_in_thread (op, wait_saved_in_thread, NULL);
 }
 
 void

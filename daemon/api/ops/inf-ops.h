@@ -23,7 +23,7 @@ typedef void (*InfSendProgressFunc) (InfOp *op, const char *copy_id, guint64 sen
 void inf_ops_add_file (InfOp *op, const char *path, const char *copy_id, GError **error);
 void inf_ops_save_file (InfOp *op, const char *file, const char *path, const char *copy_id,
                         GError **error);
-gboolean inf_ops_remove_file (InfNode *node, const char *file, GError **error);
+void inf_ops_remove_file (InfOp *op, const char *file, GError **error);
 void inf_ops_set_shared (InfOp *op, const char *path, gboolean is_shared, GError **error);
 void inf_ops_send_file (InfOp *op, const char *path, const char *peer_text, const char *copy_id,
                         InfSendProgressFunc progress, GError **error);
