@@ -159,6 +159,18 @@ class ArrayGrid(LabGrid):
         await_value(sum_accounts, (0, 0))
 
 
+def add_scratch(grid):
+    """Gives the submitter a root directory of its own, because the lab shares that of the real machine."""
+    grid.type("""mkdir /run/root; mount -t tmpfs -o mode=755 tmpfs /run/root; mount --make-unbindable /run/root; cd /run/root
+        for top in /*; do
+            if [ $top = /scratch ]; then continue
+            elif [ -L $top ]; then cp -P $top .
+            elif [ -d $top ]; then mkdir .$top; mount --rbind $top .$top
+            fi
+        done
+        mkdir -m 1777 scratch; mkdir old; mount --make-private .; /usr/sbin/pivot_root . old""")
+
+
 def run_cases(groups, n_hosts, routers=(), bare=False):
     """Runs the groups and cases named on the command line, or all, in one grid, and prints TAP."""
     cases = [case for name, group in groups.items() for case in group

@@ -8,7 +8,7 @@ import re
 import sys
 
 sys.dont_write_bytecode = True
-from array_grid import expect, run_cases
+from array_grid import add_scratch, expect, run_cases
 from dht_grid import STATE_DIR
 
 RUN = "infinity run --no-software"
@@ -125,18 +125,6 @@ def awkward_names(grid):
     assert "outside the job's folders are in the result" in printed, printed
     grid.type(find_command(printed))
     expect(set(grid.type(snapshot).splitlines()) ^ before, {f"./w/{name} 2" for name in names})
-
-
-def add_scratch(grid):
-    """Gives the submitter a root directory of its own, because the lab shares that of the real machine."""
-    grid.type("""mkdir /run/root; mount -t tmpfs -o mode=755 tmpfs /run/root; mount --make-unbindable /run/root; cd /run/root
-        for top in /*; do
-            if [ $top = /scratch ]; then continue
-            elif [ -L $top ]; then cp -P $top .
-            elif [ -d $top ]; then mkdir .$top; mount --rbind $top .$top
-            fi
-        done
-        mkdir -m 1777 scratch; mkdir old; mount --make-private .; pivot_root . old""")
 
 
 def scratch_folders(grid):
