@@ -315,14 +315,16 @@ def commands_reach_its_jobs(grid):
 
 def its_job_can_be_extended(grid):
     begin_evening(grid)
-    grid.type("infinity submit --name longer --time 40s sleep 42")
+    grid.type("infinity submit --name longer --time 20s sleep 22")
     await_state(grid, "ready")
     grid.type("infinity disconnect --stop")
     set_paused(grid, False)
-    poll(lambda: any(grid.type("pgrep -f '[s]leep 42$' || true", host) for host in HOSTS), lambda: "it does not start")
+    poll(lambda: any(grid.type("pgrep -f '[s]leep 22$' || true", host) for host in HOSTS), lambda: "it does not start")
     grid.type("infinity connect")
     await_states(grid, {"longer-1": "running"})
-    await_state(grid, "ready")
+    # The job has only just started, but it must stay in the copy.
+    poll(lambda: describe(grid)["state"] == "ready" or expect(len(grid.query("host show", STANDBY)["held-jobs"]), 1),
+         lambda: describe(grid))
     grid.type("infinity job extend longer-1 30s; infinity job wait longer-1")
     expect(grid.query("job show longer-1")["attempt"], 1)
     end_night(grid)

@@ -351,7 +351,8 @@ survey_job (InfQueueSurvey *self, InfSurveyedJob *surveyed, const InfSurveyRules
   surveyed->is_ending = job->stage > INF_JOB_STAGE_ACTIVE || job->outcome != INF_JOB_OUTCOME_NONE;
   surveyed->is_changing
       = run && run->state >= INF_JOB_RUNNING && !inf_run_can_be_shared (run, get_own_id (self));
-  surveyed->is_due = surveyed->copy || rules->is_urgent || is_worth_copying (job);
+  bool was_copied = surveyed->copy || g_hash_table_contains (rules->copied_ids, job->id_text);
+  surveyed->is_due = was_copied || rules->is_urgent || is_worth_copying (job);
   surveyed->need = surveyed->is_ending ? INF_NEED_NONE : find_need (self, surveyed, rules);
   stamp_job (self, surveyed);
   if (job->stage == INF_JOB_STAGE_HELD)

@@ -36,7 +36,7 @@ typedef struct
  * InfSurveyedJob:
  * @is_ending: it will start no more runs, so no standby needs it
  * @is_changing: it has no state that could be copied, but soon will. Its last copy stays
- * @is_due: it has not just started, so it is worth copying
+ * @is_due: it has been copied before or has not just started, so it is worth copying
  * @draft_stamp: of the files of a held job
  * @announcements: batch number → #InfAnnouncement
  * @n_unannounced: counts the commits that could not wait for the standby
@@ -105,6 +105,7 @@ typedef struct
  * @is_named: whether the user has chosen it, so that it may hold jobs that cannot run on it
  * @refusal: the need of every job, if no job may be copied
  * @is_urgent: whether this node is about to stop
+ * @copied_ids: the set of the jobs that the standby may have. They stay in its copy
  */
 typedef struct
 {
@@ -112,6 +113,7 @@ typedef struct
   bool is_named;
   InfStandbyNeed refusal;
   bool is_urgent;
+  GHashTable *copied_ids;
 } InfSurveyRules;
 
 InfQueueSurvey *inf_queue_survey_new (InfJobQueue *queue);

@@ -203,7 +203,9 @@ has_standby (InfStandbyClient *self)
 static void
 update_survey (InfStandbyClient *self, bool is_choosing)
 {
-  InfSurveyRules rules = { .is_named = is_named (self), .is_urgent = self->flush != NULL };
+  InfSurveyRules rules = { .is_named = is_named (self),
+                           .is_urgent = self->flush != NULL,
+                           .copied_ids = self->job_ids };
 
   if (has_standby (self))
     {
