@@ -31,7 +31,7 @@ inf_prepayment_class_init (InfPrepaymentClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_prepayment_finalize;
   g_signal_new ("lease-changed", INF_TYPE_PREPAYMENT, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
-                G_TYPE_BOOLEAN, 0);
+                G_TYPE_BOOLEAN, 1, G_TYPE_BOOLEAN);
   g_signal_new ("overbilled", INF_TYPE_PREPAYMENT, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
                 G_TYPE_NONE, 1, G_TYPE_POINTER);
 }
@@ -252,12 +252,13 @@ on_leased (GObject *source, GAsyncResult *result, gpointer user_data)
   guint64 free_ucredits = inf_ledger_get_balance (self->context->ledger);
   guint64 wanted_ucredits = MIN (get_wanted_ucredits (self, payment->cost_ucredits),
                                  (free_ucredits - MIN (reserved_ucredits, free_ucredits)) / 2);
+  gboolean is_first = self->lease == NULL;
   inf_prepayment_give_up (self, INF_BILL_REPORTED);
   self->lease = lease;
   self->believes_next = false;
   self->used_ucredits = self->reserved_ucredits = reserved_ucredits;
   self->signed_ucredits = reserved_ucredits;
-  g_signal_emit_by_name (self, "lease-changed", &is_saved);
+  g_signal_emit_by_name (self, "lease-changed", is_first, &is_saved);
   if (is_saved)
     send_voucher (self, g_steal_pointer (&task), wanted_ucredits);
   else

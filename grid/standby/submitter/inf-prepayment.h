@@ -23,7 +23,8 @@ G_DECLARE_FINAL_TYPE (InfPrepayment, inf_prepayment, INF, PREPAYMENT, GObject)
  * others. The fields are read-only.
  *
  * Signals:
- * `lease-changed`: returns whether @lease is saved, so that it may get a voucher
+ * `lease-changed` (gboolean is_first): returns whether @lease is saved, so that it may get a
+ *   voucher. A first lease replaces no other
  * `overbilled` (const InfPeerId *standby): it has billed more than it had reported
  */
 struct _InfPrepayment

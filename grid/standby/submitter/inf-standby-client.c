@@ -37,6 +37,9 @@
 #define MAX_FAILURES 3
 #define MAX_FAILED_HANDBACKS 20 /* with errors that may pass */
 #define AVOID_US (5 * G_TIME_SPAN_MINUTE)
+/* A standby can end its lease and bill nothing, but claim the voucher later. So it gets only this
+ * many fresh starts in a day, unless the user adds a job. */
+#define MAX_FIRST_LEASES 3
 #define MAX_RELEASE_WAIT_US (5 * G_TIME_SPAN_SECOND)
 #define MAX_ANNOUNCEMENT_US (30 * G_TIME_SPAN_SECOND)
 #define FLUSH_US (10 * G_TIME_SPAN_SECOND)
@@ -57,6 +60,13 @@ typedef struct
   gint64 until_us;
   InfStandbyNeed need;
 } Avoidance;
+
+/* A standby's recent leases that have not replaced another. */
+typedef struct
+{
+  gint64 until_us;
+  guint n_leases;
+} FirstLeases;
 
 struct _InfStandbyClient
 {
@@ -80,10 +90,11 @@ struct _InfStandbyClient
   gint64 next_step_us;
   guint n_failures;
   guint n_failed_handbacks;
-  GHashTable *avoided;    /* InfPeerId → Avoidance */
-  InfStandbyNeed refusal; /* why the last choice has found nobody */
-  gint64 releasing_us;    /* since when a job is being released, or 0 */
-  bool is_away;           /* this node sleeps or stops */
+  GHashTable *avoided;      /* InfPeerId → Avoidance */
+  GHashTable *first_leases; /* InfPeerId → FirstLeases */
+  InfStandbyNeed refusal;   /* why the last choice has found nobody */
+  gint64 releasing_us;      /* since when a job is being released, or 0 */
+  bool is_away;             /* this node sleeps or stops */
   bool is_stopped;
   GTask *flush;
   gint64 flush_end_us;
@@ -103,6 +114,7 @@ inf_standby_client_finalize (GObject *object)
 
   g_bytes_unref (self->announced);
   inf_away_report_clear (&self->away);
+  g_hash_table_unref (self->first_leases);
   g_hash_table_unref (self->avoided);
   g_hash_table_unref (self->job_ids);
   g_clear_object (&self->contact);
@@ -128,6 +140,7 @@ inf_standby_client_init (InfStandbyClient *self)
   self->setting = g_strdup (INF_STANDBY_NONE);
   self->job_ids = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   self->avoided = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, g_free);
+  self->first_leases = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, g_free);
 }
 
 static const InfPeerId *
@@ -157,11 +170,18 @@ is_named (InfStandbyClient *self)
   return !g_str_equal (self->setting, INF_STANDBY_AUTO);
 }
 
-/* Returns why @id must not be the standby now, or %INF_NEED_NONE. */
-static InfStandbyNeed
-check_candidate (InfStandbyClient *self, const InfPeerId *id)
+static guint
+count_first_leases (InfStandbyClient *self, const InfPeerId *id)
 {
-  const Avoidance *avoidance = g_hash_table_lookup (self->avoided, id);
+  const FirstLeases *recent = g_hash_table_lookup (self->first_leases, id);
+
+  return recent && g_get_monotonic_time () < recent->until_us ? recent->n_leases : 0;
+}
+
+/* Returns why the user's setting rules out @id, or %INF_NEED_NONE. */
+static InfStandbyNeed
+check_setting (InfStandbyClient *self, const InfPeerId *id)
+{
   InfPeerId named;
 
   if (g_str_equal (self->setting, INF_STANDBY_NONE))
@@ -170,6 +190,22 @@ check_candidate (InfStandbyClient *self, const InfPeerId *id)
       && !(inf_node_name_resolve (inf_gossip_get_membership (self->context->gossip), self->setting,
                                   &named, NULL)
            && inf_peer_id_equal (&named, id)))
+    return INF_NEED_NO_STANDBY;
+  return INF_NEED_NONE;
+}
+
+/* Returns why @id must not be the standby now, or %INF_NEED_NONE. */
+static InfStandbyNeed
+check_candidate (InfStandbyClient *self, const InfPeerId *id)
+{
+  const Avoidance *avoidance = g_hash_table_lookup (self->avoided, id);
+  InfStandbyNeed need = check_setting (self, id);
+  bool has_lease = self->prepayment->lease && !inf_standby_contact_is_lost (self->contact)
+                   && inf_peer_id_equal (&self->contact->id, id);
+
+  if (need != INF_NEED_NONE)
+    return need;
+  if (!has_lease && count_first_leases (self, id) >= MAX_FIRST_LEASES)
     return INF_NEED_NO_STANDBY;
   return avoidance && g_get_monotonic_time () < avoidance->until_us ? avoidance->need
                                                                     : INF_NEED_NONE;
@@ -323,6 +359,8 @@ forget_standby (InfStandbyClient *self, bool has_quit)
     expected = INF_BILL_BELIEVED;
   else if (self->contact && inf_standby_contact_is_recent (self->contact))
     expected = INF_BILL_REPORTED;
+  if (has_quit && count_first_leases (self, &self->contact->id) >= MAX_FIRST_LEASES)
+    g_message ("a standby has ended too many leases, and gets no jobs for a day");
   stop_handback (self);
   if (self->contact)
     {
@@ -433,11 +471,19 @@ on_overbilled (InfPrepayment *prepayment, const InfPeerId *standby, InfStandbyCl
 }
 
 static gboolean
-on_lease_changed (InfPrepayment *prepayment, InfStandbyClient *self)
+on_lease_changed (InfPrepayment *prepayment, gboolean is_first, InfStandbyClient *self)
 {
   InfPeerId id;
 
   inf_peer_id_of_key (&inf_lease_get_terms (prepayment->lease)->host, &id);
+  if (is_first)
+    {
+      const FirstLeases recent
+          = { g_get_monotonic_time () + G_TIME_SPAN_DAY, count_first_leases (self, &id) + 1 };
+
+      g_hash_table_replace (self->first_leases, inf_peer_id_copy (&id),
+                            g_memdup2 (&recent, sizeof recent));
+    }
   if (!self->contact)
     set_standby (self, &id);
   return save (self);
@@ -804,6 +850,9 @@ on_job_activated (InfJobQueue *queue, InfActiveJob *active, InfStandbyClient *se
     g_signal_connect_object (array, "delays-commit", G_CALLBACK (on_commit), self, 0);
   if (active->job->submitted_unix_us > self->away.unix_us)
     inf_away_report_clear (&self->away);
+  /* A standby can make this node activate a job that it has had. */
+  if (!g_hash_table_contains (self->job_ids, active->job->id_text))
+    g_hash_table_remove_all (self->first_leases);
   wake (self);
 }
 
@@ -886,6 +935,7 @@ inf_standby_client_set_choice (InfStandbyClient *self, const char *setting)
     return;
   inf_set_string (&self->setting, g_strdup (setting));
   g_hash_table_remove_all (self->avoided);
+  g_hash_table_remove_all (self->first_leases);
   self->refusal = INF_NEED_NONE;
   self->next_step_us = 0;
   wake (self);
