@@ -651,13 +651,15 @@ on_handed_back (InfHandback *handback, const GError *error, InfStandbyClient *se
   stop_handback (self);
   if (error)
     self->next_step_us = g_get_monotonic_time () + RETRY_US;
-  /* The standby has the only copy of the results, so no fault of this node may give it up. */
-  bool is_its_fault = error && !inf_error_is_unreachable (error)
-                      && error->code != INF_ERROR_TOO_LARGE && !inf_db_is_disk_full ();
+  /* The standby has the only copy of the results, so no fault of this node may give it up. But it
+   * can feign such a fault, so every error is final once the user has turned it off. */
+  bool is_wanted = check_setting (self, &self->contact->id) == INF_NEED_NONE;
+  bool may_be_own_fault
+      = error && (inf_error_is_unreachable (error) || error->code == INF_ERROR_TOO_LARGE);
+  bool is_its_fault = error && !(is_wanted && may_be_own_fault) && !inf_db_is_disk_full ();
+  bool is_final = !is_wanted || inf_handback_error_is_final (error);
   self->n_failed_handbacks = error ? self->n_failed_handbacks + is_its_fault : 0;
-  if (is_its_fault
-      && self->n_failed_handbacks
-             >= (inf_handback_error_is_final (error) ? MAX_FAILURES : MAX_FAILED_HANDBACKS))
+  if (is_its_fault && self->n_failed_handbacks >= (is_final ? MAX_FAILURES : MAX_FAILED_HANDBACKS))
     {
       avoid (self, &self->contact->id, error);
       forget_standby (self, false);
