@@ -20,8 +20,9 @@ typedef struct
 
   /* These are not saved. */
   guint64 spool_bytes;
-  guint64 pending_bytes; /* of the outputs that are being downloaded */
-  gboolean has_stopped;  /* the spool is complete */
+  guint64 pending_bytes;            /* of the outputs that are being downloaded */
+  guint64 pending_checkpoint_bytes; /* likewise */
+  gboolean has_stopped;             /* the spool is complete */
 } InfKeptLease;
 
 /**

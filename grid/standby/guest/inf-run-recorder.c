@@ -5,6 +5,7 @@
 #include "discovery/identity/inf-signed.h"
 #include "grid/lease/inf-lease-protocol.h"
 #include "grid/lease/inf-stored-list.h"
+#include "grid/submit/collect/inf-job-checkpoints.h"
 #include "grid/submit/task/inf-task-table.h"
 #include "libinfinity/spec/inf-array-tasks.h"
 
@@ -369,11 +370,11 @@ on_replied (InfLeaseClient *client, const InfRpcMethod *method, gpointer request
 }
 
 static void
-set_pending (InfRunRecorder *self, InfKeptLease *lease, guint64 size_bytes)
+set_pending (InfRunRecorder *self, guint64 *download_bytes, guint64 size_bytes)
 {
-  self->pending_bytes -= MIN (lease->pending_bytes, self->pending_bytes);
+  self->pending_bytes -= MIN (*download_bytes, self->pending_bytes);
   self->pending_bytes += size_bytes;
-  lease->pending_bytes = size_bytes;
+  *download_bytes = size_bytes;
 }
 
 static gboolean
@@ -387,13 +388,34 @@ on_outputs_listed (InfLeaseClient *client, const InfTree *files, InfRunRecorder 
     return TRUE;
   InfKeptLease *lease = kept->leases->pdata[position];
   inf_object_set_add_tree (objects, files);
-  set_pending (self, lease, 0);
+  set_pending (self, &lease->pending_bytes, 0);
   if (objects->size_bytes > inf_run_recorder_get_free_bytes (self))
     {
       fail (self, "they exceed the quota");
       return TRUE;
     }
-  set_pending (self, lease, objects->size_bytes);
+  set_pending (self, &lease->pending_bytes, objects->size_bytes);
+  return FALSE;
+}
+
+/* The run goes on without it, and keeps its last one. */
+static gboolean
+on_checkpoint_offered (InfJobCheckpoints *checkpoints, const InfRun *run,
+                       const InfCheckpoint *checkpoint, InfRunRecorder *self)
+{
+  guint64 size_bytes = checkpoint->disk_bytes + inf_object_count_space (&checkpoint->list);
+  InfKeptRun *kept = find (self, run);
+
+  if (!kept)
+    return TRUE;
+  InfKeptLease *first = kept->leases->pdata[0];
+  set_pending (self, &first->pending_checkpoint_bytes, 0);
+  if (size_bytes > inf_run_recorder_get_free_bytes (self))
+    {
+      g_message ("job %s: its checkpoint exceeds the quota of its submitter", run->job->name);
+      return TRUE;
+    }
+  set_pending (self, &first->pending_checkpoint_bytes, size_bytes);
   return FALSE;
 }
 
@@ -414,6 +436,8 @@ on_run_added (InfActiveJob *active, InfJobRunner *runner, InfRunRecorder *self)
   InfKeptRun *kept = find (self, runner->driver->run);
 
   g_signal_connect_object (runner->hosts, "added", G_CALLBACK (on_client_added), self, 0);
+  g_signal_connect_object (runner->checkpoints, "refuses", G_CALLBACK (on_checkpoint_offered), self,
+                           0);
   g_signal_connect_object (runner->driver, "handled", G_CALLBACK (on_handled), self, 0);
   if (!kept && !self->is_stopped)
     begin (self, runner->driver);
@@ -432,6 +456,7 @@ on_run_removed (InfActiveJob *active, InfJobRunner *runner, InfRunRecorder *self
       /* Other batches run those tasks again, and must not be lost as duplicates. */
       for (guint i = 0; inf_run_is_batch (run) && !kept->is_accepted && i < kept->leases->len; i++)
         set_bytes (&((InfKeptLease *)kept->leases->pdata[i])->statement, NULL);
+      set_pending (self, &((InfKeptLease *)kept->leases->pdata[0])->pending_checkpoint_bytes, 0);
       kept->shared.has_ended = TRUE;
       save (self, kept);
     }
@@ -457,8 +482,10 @@ hold_part (InfRunRecorder *self, InfKeptRun *kept, const InfJobPart *part, const
   g_autoptr (InfObjectSet) objects = inf_object_set_new ();
   g_autoptr (GError) error = NULL;
   g_autoptr (InfFileList) files = inf_file_list_decode (part->outputs, &error);
+  InfKeptLease *lease = kept->leases->pdata[position];
+  bool is_checkpoint = part->kind == INF_JOB_PART_COPY && !kept->shared.positions;
 
-  set_pending (self, kept->leases->pdata[position], 0);
+  set_pending (self, is_checkpoint ? &lease->pending_checkpoint_bytes : &lease->pending_bytes, 0);
   if (files)
     {
       inf_object_set_add (objects, list);

@@ -33,6 +33,8 @@ static void
 inf_job_checkpoints_class_init (InfJobCheckpointsClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_job_checkpoints_finalize;
+  g_signal_new ("refuses", INF_TYPE_JOB_CHECKPOINTS, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_BOOLEAN, 2, G_TYPE_POINTER, G_TYPE_POINTER);
 }
 
 static void
@@ -124,6 +126,15 @@ on_fetched (GObject *source, GAsyncResult *result, gpointer user_data)
     g_task_return_boolean (task, TRUE);
 }
 
+static gboolean
+is_refused (InfJobCheckpoints *self, const InfCheckpoint *checkpoint)
+{
+  gboolean result = FALSE;
+
+  g_signal_emit_by_name (self, "refuses", self->driver->run, checkpoint, &result);
+  return result;
+}
+
 /* Completes @task when this node has the checkpoint in @statement, or a later one. */
 static void
 receive (GTask *task, const InfPeerId *source, GBytes *statement, InfFilesProgressFunc progress)
@@ -138,6 +149,8 @@ receive (GTask *task, const InfPeerId *source, GBytes *statement, InfFilesProgre
     g_task_return_error (task, error);
   else if (!is_new (self, checkpoint))
     g_task_return_boolean (task, TRUE);
+  else if (is_refused (self, checkpoint))
+    g_task_return_new_error (task, INF_ERROR, INF_ERROR_TOO_LARGE, "no space for the checkpoint");
   else
     inf_checkpoint_fetch_async (context->files, context->store, source, statement, checkpoint,
                                 self->driver->job->spec->checkpoint_files,

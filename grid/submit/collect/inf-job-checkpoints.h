@@ -5,7 +5,11 @@
 #define INF_TYPE_JOB_CHECKPOINTS (inf_job_checkpoints_get_type ())
 G_DECLARE_FINAL_TYPE (InfJobCheckpoints, inf_job_checkpoints, INF, JOB_CHECKPOINTS, GObject)
 
-/* Downloads the copies of a job's checkpoint files, and keeps the latest of each attempt. */
+/* Downloads the copies of a job's checkpoint files, and keeps the latest of each attempt.
+ *
+ * Signals:
+ * `refuses` (const InfRun *run, const InfCheckpoint *checkpoint): returns whether there is no space
+ *   for that download */
 
 InfJobCheckpoints *inf_job_checkpoints_new (InfRunDriver *driver);
 void inf_job_checkpoints_serve_offer (InfJobCheckpoints *self, InfRpcCall *call);
