@@ -9,6 +9,8 @@
 #define MAX_RUNS 4096
 #define MAX_LISTED_RUNS 1000000
 #define MAX_RECORD_BYTES (256 * 1024 * 1024)
+/* Of an ended task in the job store, without its line. */
+#define TASK_ROW_BYTES 40
 
 static const InfField job_fields[] = {
   { "id", INF_FIXED_BYTES (InfJobCopy, id) },
@@ -114,6 +116,14 @@ inf_job_copy_load_snapshot (InfStore *store, const InfObject *object, GError **e
   if (!snapshot || !inf_job_snapshot_detach (snapshot, inf_store_get_dir (store), error))
     return NULL;
   return g_steal_pointer (&snapshot);
+}
+
+/* Returns the disk space that @self needs in a standby's job store. @record is its stored form. */
+guint64
+inf_job_copy_count_import_bytes (const InfJobCopy *self, const InfObject *record)
+{
+  return record->size_bytes + inf_object_count_space (&self->snapshot)
+         + (guint64)self->findings->n_tasks * TASK_ROW_BYTES;
 }
 
 /* Adds the programs and the input files of @snapshot to @objects. */

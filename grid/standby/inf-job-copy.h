@@ -90,6 +90,7 @@ gpointer inf_stored_record_get (InfStore *store, const InfRecordType *type, cons
 
 InfJobSnapshot *inf_job_copy_load_snapshot (InfStore *store, const InfObject *object,
                                             GError **error);
+guint64 inf_job_copy_count_import_bytes (const InfJobCopy *self, const InfObject *record);
 void inf_job_copy_list_inputs (const InfJobSnapshot *snapshot, InfObjectSet *objects);
 
 InfLeaseName inf_lease_name_of (const InfSharedRun *run, guint index);

@@ -131,7 +131,7 @@ read_jobs (gpointer data, InfCopy *progress, GError **error)
       if (!job)
         return FALSE;
       add_lists (results->jobs, job);
-      results->jobs->size_bytes += object->size_bytes + inf_object_count_space (&job->snapshot);
+      results->jobs->size_bytes += inf_job_copy_count_import_bytes (job, object);
       if (!check_quota (self, error))
         return FALSE;
 

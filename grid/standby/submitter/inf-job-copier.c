@@ -281,9 +281,11 @@ store_in_thread (gpointer data, GError **error)
                                 result->objects, &copy->unexported, error))
     return;
   encode_description (copy);
-  if (inf_stored_record_put (self->context->store, result->pins, &inf_job_copy_type, copy,
-                             &result->record, error))
-    inf_object_set_add (result->objects, &result->record);
+  if (!inf_stored_record_put (self->context->store, result->pins, &inf_job_copy_type, copy,
+                              &result->record, error))
+    return;
+  inf_object_set_add (result->objects, &result->record);
+  result->import_bytes = inf_job_copy_count_import_bytes (copy, &result->record);
 }
 
 static void

@@ -28,13 +28,15 @@ typedef struct
  * InfCopiedJob:
  * @full_stamp: of the state that it describes, with whether the job had dependents
  * @record: the stored #InfJobCopy
- * @objects: that, and all that it names except @files
+ * @import_bytes: see inf_job_copy_count_import_bytes()
+ * @objects: @record, and all that it names except @files
  * @draft: (nullable): what a held job would get if it were released now
  */
 typedef struct
 {
   guint64 full_stamp;
   InfObject record;
+  guint64 import_bytes;
   InfCopiedFiles *files;
   InfObjectSet *objects;
   InfJobReader *draft;

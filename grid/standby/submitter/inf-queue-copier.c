@@ -133,8 +133,7 @@ pin_all (InfStorePins *pins, const InfObjectSet *objects)
 static guint64
 count_job_bytes (const InfCopiedJob *copied)
 {
-  return copied->objects->size_bytes + copied->record.size_bytes
-         + inf_object_count_space (&copied->files->snapshot);
+  return copied->objects->size_bytes + copied->import_bytes;
 }
 
 /* Returns whether the pass has the same snapshots as the last one, and they still fit. */
