@@ -680,11 +680,16 @@ serve_extend (InfGuest *self, InfRpcCall *call)
     {
       const InfLeaseName *name = names->pdata[i];
 
-      if (memcmp (name->id, request->lease_id, sizeof name->id) == 0)
-        {
-          inf_guest_extension_serve (self->services.context, self->account.lease, name, call);
-          return;
-        }
+      if (memcmp (name->id, request->lease_id, sizeof name->id) != 0)
+        continue;
+      /* The host checks only this node's balance. */
+      if (inf_guest_account_is_covered (&self->account, self->terms.price_ucredits, true))
+        inf_guest_extension_serve (self->services.context, self->account.lease, name, call);
+      else
+        inf_rpc_return_new_error (call, INF_ERROR_NO_CREDITS,
+                                  "your standby pays for this attempt, and cannot confirm that you "
+                                  "have the credits; try again later");
+      return;
     }
   inf_rpc_return_new_error (call, INF_ERROR_BUSY,
                             "your standby is still handing back the jobs; try again");
