@@ -238,6 +238,16 @@ test_python_imports (void)
   g_assert_cmpstr (found, ==, "a.b d e.f e.g ..i .j k ?l ?m n");
 }
 
+/* The calls would use up the scan's steps. */
+static void
+test_commands_after_a_recursive_script (void)
+{
+  put ("work/split.sh", "#!@HOME@/opt/bin/sh\n./split.sh a$1; ./split.sh b$1; ./split.sh c$1\n"
+                        "./split.sh d$1; ./split.sh e$1; ./split.sh f$1; bc\n");
+  put ("work/job.sh", "./split.sh; jq\n");
+  assert_scan ("opt/bin/sh job.sh", NULL, "bc jq");
+}
+
 static void
 test_python_file_from_windows (void)
 {
@@ -561,6 +571,8 @@ main (int argc, char **argv)
   isolated_dirs_add_test ("/script-scan/missing-software-is-sought-as-the-job-would",
                           test_missing_software_is_sought_as_the_job_would);
   isolated_dirs_add_test ("/script-scan/hostile-scripts-end", test_hostile_scripts_end);
+  isolated_dirs_add_test ("/script-scan/commands-after-a-recursive-script",
+                          test_commands_after_a_recursive_script);
   isolated_dirs_add_test ("/script-scan/python-file-from-windows", test_python_file_from_windows);
   isolated_dirs_add_test ("/script-scan/cancel", test_cancel);
   isolated_dirs_add_test ("/script-scan/debian-numpy", test_debian_numpy);

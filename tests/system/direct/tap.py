@@ -2,6 +2,7 @@
 
 import contextlib
 import pathlib
+import socket
 import subprocess
 
 from array_grid import expect
@@ -23,3 +24,13 @@ def observe(grid, host, peer=None):
         finally:
             packets += map(bytes.fromhex, process.communicate()[0].split())
     assert process.returncode == 0 and (packets or host not in grid.hosts)
+
+
+def list_tcp_segments(packets):
+    """Returns the data of each TCP segment, without retransmissions."""
+    segments = {}
+    for packet in packets:
+        tcp = packet[(packet[0] & 15) * 4:]
+        if packet[9] == socket.IPPROTO_TCP and (data := tcp[(tcp[12] >> 4) * 4:]):
+            segments[packet[12:20] + tcp[:8]] = data  # by addresses, ports and sequence number
+    return segments.values()

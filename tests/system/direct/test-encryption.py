@@ -3,6 +3,7 @@
 
 usage: test-encryption.py BUILD-DIR [GROUP|CASE…]"""
 
+import collections
 import pathlib
 import shlex
 import shutil
@@ -13,10 +14,11 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, str(HERE.parent))
 from array_grid import await_value, expect, run_cases
 from program_cases import MICROMAMBA, create_conda_environment, create_root_file_system
-from tap import PAYLOAD, observe
+from tap import PAYLOAD, list_tcp_segments, observe
 
 ENCRYPTED = "direct sockets, encrypted"
 OTHER_TRANSPORT = "only Open MPI's TCP"
+HEADER_BYTES = 20
 COMPILERS = ("mpicc.openmpi", "mpicc.mpich")
 SOURCE = shlex.quote(str(HERE / "sealed-ranks.c"))
 PYTHON = f"""from mpi4py import MPI
@@ -80,6 +82,17 @@ def transports(grid):
         check_hidden(grid, "./ranks threads")
         expect(finish(grid, submit(grid, "./ranks race")), ENCRYPTED)
         expect(run_tapped(grid, "--unencrypted ./ranks exchange"), ("direct sockets, unencrypted", True))
+
+
+def keys_are_never_shared(grid):
+    """Both ranks start each connection with messages of the same size. With one key, their headers would be equal."""
+    build(grid, "mpicc.openmpi")
+    finish(grid, submit(grid, "./ranks exchange"))
+    with observe(grid, "elm", peer="ash") as packets:
+        for _ in range(2):
+            expect(finish(grid, submit(grid, "./ranks exchange")), ENCRYPTED)
+    starts = collections.Counter(data[:HEADER_BYTES] for data in list_tcp_segments(packets) if len(data) > HEADER_BYTES)
+    expect(starts.most_common(1)[0][1], 1)
 
 
 def job_script(grid):
@@ -201,7 +214,8 @@ def image(grid):
 
 
 GROUPS = {
-    "programs": [transports, job_script, mpi4py, fortran, suspension, constructor_waits_for_a_listener],
+    "programs": [transports, keys_are_never_shared, job_script, mpi4py, fortran, suspension,
+                 constructor_waits_for_a_listener],
     "faults": [misuse, replaced_calls, untested_setting, only_one_end_encrypts, damage_ends_the_attempt, crash_is_no_damage],
     "downloads": [conda, image],
 }

@@ -205,6 +205,54 @@ def exceed_the_quota(grid, nights):
     grid.must("oak", "infinity host set --disk 0")
 
 
+def exceed_the_quota_with_tasks(grid, nights):
+    """A copy has one byte for each task, and the standby's table has many more."""
+    grid.must("oak", "infinity host set --disk 64M")
+    with grid.insisting("quota", "ignore"):
+        expect_refusal(grid, nights, f"{PLAIN} --name refused --array 1-600000 /bin/true",
+                       "exceed the standby's quota")
+    grid.must("oak", "infinity host set --disk 0")
+
+
+def exceed_the_quota_with_a_checkpoint(grid, nights):
+    def count_held_bytes():
+        return nights.list_held()[0]["size-bytes"]
+
+    grid.must("oak", "infinity host set --disk 64M")
+    nights.begin()
+    grid.must(LIAR, f"cd $(mktemp -d); {PLAIN} --name bulky --checkpoint-files state --checkpoint-interval 1s "
+                    "/bin/sh -c 'head -c 17M /dev/urandom >new; mv new state; sleep 20'")
+    nights.await_copy()
+    nights.leave()
+    grid.poll(lambda: count_held_bytes() > 16 << 20 or "checkpoint exceeds the quota" in grid.read_log("oak"),
+              "oak has been offered the checkpoint")
+    assert count_held_bytes() <= 16 << 20
+    nights.come_back()
+    nights.cancel("bulky-*")
+    grid.must("oak", "infinity host set --disk 0")
+
+
+def extend_without_the_credits(grid, nights):
+    """The guest returns with a voucher that exceeds its balance."""
+    def is_answered():
+        replies.append(grid.shell(LIAR, "infinity job extend overdrawn-1 1h"))
+        return "handing back" not in replies[-1].stderr
+
+    replies = []
+    nights.begin()
+    grid.must(LIAR, f"{PLAIN.replace('20s', '10h')} --name overdrawn /bin/sleep 1h")
+    nights.await_copy()
+    nights.leave()
+    grid.poll(lambda: grid.shell(HOST, "pgrep -f '[s]leep 1h$'").stdout, "oak has started the job")
+    with grid.insisting("request standby.pay", ".data.signed.cumulative-ucredits=times-1000"):
+        nights.come_back()
+        grid.poll(lambda: grid.query(LIAR, "job show overdrawn-1")["state"] == "running", "ash follows the job")
+        nights.await_copy()
+        grid.poll(is_answered, "oak has answered")
+    assert "cannot confirm" in replies[-1].stderr, replies[-1]
+    nights.cancel("overdrawn-*")
+
+
 def name_files_in_findings(grid, nights):
     """The jobs run, and read the guest's file although the standby has one at the same path."""
     path = f"{PROJECT}/lib/file"
@@ -253,7 +301,8 @@ def guest_guards(grid):
     plant_secret(grid, f"{PROJECT}/lib")
     grid.must(LIAR, f"mkdir -p {PROJECT}/lib; printf {DECOY} >{PROJECT}/lib/file")
     run_cases(grid, nights, [name_files_in_findings, name_an_input_by_hash, name_an_input_by_path, name_software_by_hash,
-                             name_software_by_path, exceed_the_quota])
+                             name_software_by_path, exceed_the_quota, exceed_the_quota_with_tasks,
+                             exceed_the_quota_with_a_checkpoint, extend_without_the_credits])
     await_repaid(grid, balance)
     run_cases(grid, nights, [name_a_lease_of_the_standby])
     remove_secret(grid)
@@ -314,10 +363,35 @@ def bill_more_than_the_voucher(grid, nights):
     assert paid <= voucher < balance
 
 
+def collect_vouchers(grid, nights):
+    """The standby forgets each lease at once. It bills nothing, but could claim every voucher later."""
+    def count_leases():
+        return grid.read_log(LIAR).count("lie: reply standby.sync/error=NotFound")
+
+    nights.begin()
+    with grid.insisting("reply standby.sync", "error=NotFound"):
+        grid.must("oak", f"{PLAIN} --name forgotten /bin/true")
+        grid.poll(lambda: count_leases() > 3 or "has ended too many leases" in grid.read_log("oak"), "oak gives up")
+        assert not grid.poll_at_most(lambda: count_leases() > 3, 3), "ash has got a fourth voucher"
+    nights.cancel("forgotten-*")
+
+
+def withhold_the_runs(grid, nights):
+    """The error suggests a full disk, for which the submitter waits until its user turns the standby off."""
+    nights.begin()
+    grid.must("oak", f"{PLAIN} --name hostage /bin/true")
+    with grid.insisting("reply standby.runs", "error=TooLarge"):
+        spend_the_night(grid, nights, "hostage-1")
+        grid.must("oak", "infinity host set --standby none")
+        grid.must(HOST, "infinity host resume")
+        grid.poll(lambda: grid.query("oak", "job show hostage-1")["state"] == "done", "oak has run the job itself")
+
+
 def standby_guards(grid):
     nights = Nights(grid, "oak", LIAR)
     plant_secret(grid, "/tmp/private")
     grid.must("oak", f"mkdir {PROJECT}; printf {DECOY} >{PROJECT}/file")
-    run_cases(grid, nights, [add_a_run_to_another_job, name_another_file_as_an_input, bill_more_than_the_voucher])
+    run_cases(grid, nights, [add_a_run_to_another_job, name_another_file_as_an_input, bill_more_than_the_voucher,
+                             collect_vouchers, withhold_the_runs])
     remove_secret(grid)
     nights.end()

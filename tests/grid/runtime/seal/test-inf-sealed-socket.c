@@ -17,7 +17,8 @@
 #define N_THREADS 3
 #define N_MESSAGES 2000
 
-static const InfSealKeys keys = { true, { 1 }, { 1 } };
+static const InfSealKeys sender_keys = { true, { 1 }, { 2 } };
+static const InfSealKeys receiver_keys = { true, { 2 }, { 1 } };
 static const InfAead *real_aead;
 static InfAead watched_aead;
 static GHashTable *nonces; /* set of GBytes */
@@ -46,13 +47,13 @@ encrypt_once (InfAeadState *state, const uint8_t nonce[INF_AEAD_NONCE_BYTES], vo
 }
 
 static InfSealedSocket *
-open_end (int *ret_relay_fd)
+open_end (const InfSealKeys *keys, int *ret_relay_fd)
 {
   InfSealedSocket *end = g_new0 (InfSealedSocket, 1);
   int fds[2];
 
   g_assert_no_errno (socketpair (AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, fds));
-  g_assert_true (inf_sealed_socket_open (end, fds[0], &watched_aead, &keys));
+  g_assert_true (inf_sealed_socket_open (end, fds[0], &watched_aead, keys));
   *ret_relay_fd = fds[1];
   return end;
 }
@@ -70,8 +71,8 @@ static void
 set_up (Fixture *fixture, gconstpointer data)
 {
   nonces = g_hash_table_new_full (g_bytes_hash, g_bytes_equal, (GDestroyNotify)g_bytes_unref, NULL);
-  fixture->sender = open_end (&fixture->relay_in);
-  fixture->receiver = open_end (&fixture->relay_out);
+  fixture->sender = open_end (&sender_keys, &fixture->relay_in);
+  fixture->receiver = open_end (&receiver_keys, &fixture->relay_out);
 }
 
 static void
@@ -290,6 +291,67 @@ test_damage_is_fatal (Fixture *fixture, gconstpointer data)
 }
 
 static void
+test_reflected_record_is_fatal (Fixture *fixture, gconstpointer data)
+{
+  char record[1 + INF_SEAL_OVERHEAD_BYTES], byte = 0;
+  const struct iovec space = { &byte, 1 };
+
+  g_assert_cmpint (send_bytes (fixture, "a", 1, 0), ==, 1);
+  g_assert_cmpint (recv (fixture->relay_in, record, sizeof record, 0), ==, sizeof record);
+  g_assert_cmpint (send (fixture->relay_in, record, sizeof record, 0), ==, sizeof record);
+  g_assert_cmpint (inf_sealed_socket_receive (fixture->sender, inf_seal_cursor_of (&space, 1), 0),
+                   ==, INF_SEALED_DAMAGED);
+  g_assert_cmpint (byte, ==, 0);
+}
+
+/* A descriptor's next connection reuses the structure. Its keys differ in one bit. */
+static void
+test_record_of_another_connection_is_fatal (Fixture *fixture, gconstpointer data)
+{
+  char record[1 + INF_SEAL_OVERHEAD_BYTES], byte = 0;
+
+  g_assert_cmpint (send_bytes (fixture, "a", 1, 0), ==, 1);
+  g_assert_cmpint (recv (fixture->relay_in, record, sizeof record, 0), ==, sizeof record);
+  for (gsize i = 0; i < INF_SEAL_KEY_BYTES; i++)
+    {
+      InfSealKeys keys = receiver_keys;
+
+      keys.receive[i] ^= 1;
+      g_assert_true (
+          inf_sealed_socket_open (fixture->receiver, fixture->receiver->fd, real_aead, &keys));
+      g_assert_cmpint (send (fixture->relay_out, record, sizeof record, 0), ==, sizeof record);
+      g_assert_cmpint (receive_bytes (fixture, &byte, 1, 0), ==, INF_SEALED_DAMAGED);
+      g_assert_cmpint (byte, ==, 0);
+    }
+}
+
+/* Neither unread data nor an unsent record may reach the descriptor's next connection. */
+static void
+test_next_connection_starts_empty (Fixture *fixture, gconstpointer data)
+{
+  const InfSealKeys keys = { true, { 3 }, { 3 } };
+  char bytes[8];
+
+  g_assert_cmpint (send_bytes (fixture, "old", 3, 0), ==, 3);
+  relay (fixture, G_MAXSIZE);
+  g_assert_cmpint (receive_bytes (fixture, bytes, 1, 0), ==, 1);
+  while (send_bytes (fixture, "o", 1, 0) == 1)
+    continue;
+  while (recv (fixture->relay_in, bytes, sizeof bytes, 0) > 0)
+    continue;
+  g_assert_cmpint (recv (fixture->receiver->fd, bytes, sizeof bytes, 0), ==,
+                   INF_SEAL_TRAILER_BYTES);
+
+  g_assert_true (inf_sealed_socket_open (fixture->sender, fixture->sender->fd, real_aead, &keys));
+  g_assert_true (
+      inf_sealed_socket_open (fixture->receiver, fixture->receiver->fd, real_aead, &keys));
+  g_assert_cmpint (send_bytes (fixture, "new", 3, 0), ==, 3);
+  relay (fixture, G_MAXSIZE);
+  g_assert_cmpint (receive_bytes (fixture, bytes, sizeof bytes, 0), ==, 3);
+  g_assert_cmpmem (bytes, 3, "new", 3);
+}
+
+static void
 test_unknown_flags_fail (Fixture *fixture, gconstpointer data)
 {
   char byte;
@@ -365,6 +427,9 @@ main (int argc, char **argv)
   ADD ("send-error-is-repeated", test_send_error_is_repeated);
   ADD ("end-within-a-record-is-fatal", test_end_within_a_record_is_fatal);
   ADD ("damage-is-fatal", test_damage_is_fatal);
+  ADD ("reflected-record-is-fatal", test_reflected_record_is_fatal);
+  ADD ("record-of-another-connection-is-fatal", test_record_of_another_connection_is_fatal);
+  ADD ("next-connection-starts-empty", test_next_connection_starts_empty);
   ADD ("unknown-flags-fail", test_unknown_flags_fail);
   ADD ("threads-block-and-take-turns", test_threads_block_and_take_turns);
   return g_test_run ();
