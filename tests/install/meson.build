@@ -15,6 +15,8 @@ if host_machine.cpu_family() == 'x86_64' and not get_option('sanitize')
   endforeach
   test('deploy', find_program('test-deploy.py'), args: meson.project_build_root(),
     suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 600, depends: [demo_programs, grid_machine])
+  test('from-clone', find_program('test-from-clone.py'), args: meson.project_build_root(),
+    suite: 'slow', protocol: 'tap', env: test_env, timeout: 1200, depends: demo_programs)
   test('night', find_program('test-night.py'), args: meson.project_build_root(),
     suite: 'slow', protocol: 'tap', env: test_env, timeout: 900, depends: [demo_programs, grid_machine])
 endif
