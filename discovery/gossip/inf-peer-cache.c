@@ -11,7 +11,9 @@ typedef struct
   InfPeerInfo *info;
   InfPeerRecord *record;
   InfContact contact;
-  guint n_peers; /* a snapshot lists only the neighbors that the roster has */
+  InfPeerRecordNeighbor neighbors[INF_PEER_RECORD_MAX_NEIGHBORS]; /* those of @record */
+  guint n_neighbors;
+  guint known_neighbors; /* a snapshot lists only those that the roster has */
 } Entry;
 
 struct _InfPeerCache
@@ -45,11 +47,24 @@ inf_peer_cache_free (InfPeerCache *self)
   g_free (self);
 }
 
+/* Returns a bit for each neighbor of @entry that is in @roster. */
+static guint
+find_known_neighbors (const Entry *entry, const InfRoster *roster)
+{
+  guint known = 0;
+
+  for (guint i = 0; i < entry->n_neighbors; i++)
+    if (inf_roster_find (roster, entry->neighbors[i].hint))
+      known |= 1U << i;
+  return known;
+}
+
 static gboolean
 is_current (const Entry *entry, const InfPeer *peer, const InfRoster *roster, const char *name)
 {
   return entry->record == peer->record && entry->info->certificate == peer->certificate
-         && entry->info->state == peer->state && entry->n_peers == inf_roster_get_size (roster)
+         && entry->info->state == peer->state
+         && entry->known_neighbors == find_known_neighbors (entry, roster)
          && memcmp (&entry->contact, inf_peer_get_contact (peer), sizeof entry->contact) == 0
          && g_str_equal (entry->info->name, name);
 }
@@ -81,7 +96,8 @@ inf_peer_cache_get (InfPeerCache *self, const InfPeer *peer, const InfRoster *ro
   entry->record = inf_peer_record_ref (peer->record);
   /* An assignment need not copy the padding, which is_current() compares too. */
   memcpy (&entry->contact, inf_peer_get_contact (peer), sizeof entry->contact);
-  entry->n_peers = inf_roster_get_size (roster);
+  entry->n_neighbors = inf_peer_record_get_neighbors (peer->record, entry->neighbors);
+  entry->known_neighbors = find_known_neighbors (entry, roster);
   g_hash_table_replace (self->entries, &entry->hint, entry);
   return inf_peer_info_ref (entry->info);
 }

@@ -1,7 +1,7 @@
 fake_net = static_library('fake-net', 'fake-net.c', 'fake-peers.c', dependencies: gossip_dep)
 
 foreach path : ['inf-clone-check',
-    'inf-gossip', 'inf-gossip-core', 'inf-gossip-storage', 'inf-gossip-state', 'message/inf-accusation',
+    'inf-gossip', 'inf-gossip-core', 'inf-gossip-storage', 'inf-gossip-state', 'inf-peer-cache', 'message/inf-accusation',
     'message/inf-address', 'message/inf-coordinate', 'message/inf-datagram-seal', 'message/inf-digest-message',
     'message/inf-heartbeat', 'message/inf-peer-info',
     'message/inf-probe-message', 'message/inf-peer-record', 'socket/inf-source-limiter',
