@@ -18,7 +18,7 @@ upgrade_test = find_program('test-upgrade.py')
 test('recorded-messages', upgrade_test, args: [meson.project_build_root(), 'recorded_messages'],
   suite: 'unit', protocol: 'tap', env: test_env, depends: describe_messages)
 test('grid-saved-state', upgrade_test, args: [meson.project_build_root(), 'saved_state', 'results_of_attempts',
-    'ask_becomes_listed', 'queued_job_stops', 'old_warnings', 'old_delivery'],
+    'ask_becomes_listed', 'queued_job_stops', 'tasks_per_node', 'old_warnings', 'old_delivery'],
   suite: 'lab', protocol: 'tap', env: test_env, timeout: 240, depends: [grid_programs, grid_clock, set_strings])
 test('grid-upgrade', upgrade_test, args: [meson.project_build_root(), 'refusals', 'during_a_job'],
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: [grid_programs, next_release])

@@ -6,7 +6,8 @@
 /* usage: set-strings FILE [PATH TEXT]...
  *
  * Changes the record in FILE without its field table, which this build may lack. A PATH has indexes
- * of tuples and at most one key of a dictionary, separated by dots. */
+ * of tuples and at most one key of a dictionary, separated by dots. In a dictionary, a TEXT such
+ * as "<true>" is a value of another type, and an empty one removes the key. */
 
 static GVariant *
 set_string (GVariant *value, char **path, const char *text)
@@ -21,7 +22,13 @@ set_string (GVariant *value, char **path, const char *text)
     }
   if (g_variant_is_of_type (value, G_VARIANT_TYPE_VARDICT))
     {
-      g_variant_dict_insert (&dictionary, path[0], "s", text);
+      g_autoptr (GVariant) boxed = g_variant_parse (G_VARIANT_TYPE_VARIANT, text, NULL, NULL, NULL);
+      g_autoptr (GVariant) typed = boxed ? g_variant_get_variant (boxed) : NULL;
+
+      if (*text)
+        g_variant_dict_insert_value (&dictionary, path[0], typed ?: g_variant_new_string (text));
+      else
+        g_variant_dict_remove (&dictionary, path[0]);
       return g_variant_dict_end (&dictionary);
     }
   for (gsize i = 0; i < g_variant_n_children (value); i++)

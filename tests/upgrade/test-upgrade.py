@@ -12,7 +12,6 @@ import pathlib
 import sqlite3
 import subprocess
 import sys
-import tempfile
 import time
 
 from upgrade_grid import BUILD, HERE, HOME, STATE_DIR, SUBMIT, UpgradeGrid, describe_messages, poll, select_stable
@@ -101,20 +100,34 @@ def queued_job_stops():
         expect(grid.sh("oak", "infinity job log queued | grep -cx 42 || true"), "0\n")
 
 
+def edit_job(grid, release, job, **columns):
+    """Returns a command that gives oak other values in the records of `job`. See set-strings.c for the keys of each column."""
+    folder = pathlib.Path(grid.directory)
+    run(["tar", "-xf", f"{HERE}/releases/{release}/oak.tar.xz", "--no-same-owner"], cwd=folder)
+    path, = folder.rglob("jobs.db")
+    with contextlib.closing(sqlite3.connect(path)) as db, db:
+        for column, texts in columns.items():
+            (folder / column).write_bytes(db.execute(f"SELECT {column} FROM jobs WHERE name = ?", [job]).fetchone()[0])
+            edited = subprocess.check_output([BUILD / "tests/upgrade/set-strings", folder / column, *sum(texts.items(), ())])
+            db.execute(f"UPDATE jobs SET {column} = ? WHERE name = ?", [edited, job])
+    return f"rm {STATE_DIR}/jobs.db*; cp '{path}' {STATE_DIR}"
+
+
 def start_edited_node(grid, release, **columns):
-    """Starts oak with other strings in the records of single-1. See set-strings.c for the keys of each column."""
-    with tempfile.TemporaryDirectory() as name:
-        folder = pathlib.Path(name)
-        run(["tar", "-xf", f"{HERE}/releases/{release}/oak.tar.xz", "--no-same-owner"], cwd=folder)
-        path, = folder.rglob("jobs.db")
-        with contextlib.closing(sqlite3.connect(path)) as db, db:
-            for column, texts in columns.items():
-                (folder / column).write_bytes(db.execute(f"SELECT {column} FROM jobs WHERE name = 'single-1'").fetchone()[0])
-                edited = subprocess.check_output([BUILD / "tests/upgrade/set-strings", folder / column, *sum(texts.items(), ())])
-                db.execute(f"UPDATE jobs SET {column} = ? WHERE name = 'single-1'", [edited])
-        run(["tar", "-caf", "oak.tar.xz", *os.listdir(folder)], cwd=folder)
-        unpack(grid, folder, "oak")
-    grid.sh("oak", "infinity daemon start")
+    unpack(grid, HERE / "releases" / release, "oak")
+    grid.sh("oak", f"{edit_job(grid, release, 'single-1', **columns)}; infinity daemon start")
+
+
+def tasks_per_node():
+    """0.12.0 stored a script's --ntasks-per-node only as its slots."""
+    with UpgradeGrid(2) as grid:
+        # Only a retry reads a new script, and it must not notice that the folder was unpacked.
+        change = edit_job(grid, "0.12.0", "queued-1", spec={"batch": "<true>", "slots": "<uint32 2>"}, findings={"project-id": ""})
+        start_saved_nodes(grid, HERE / "releases/0.12.0", change)
+        grid.sh("oak", """infinity job cancel queued
+            printf '#!/bin/sh\necho $SLURM_NTASKS:$SLURM_NTASKS_PER_NODE' >show; infinity job retry queued""")
+        grid.sh("elm", "infinity host start")
+        expect(grid.sh("oak", "infinity job wait queued; tail -n 1 slurm-*.out"), "2:2\n")
 
 
 def old_warnings():

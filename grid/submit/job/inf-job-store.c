@@ -62,6 +62,31 @@ static const char tables[]
       "  statement BLOB NOT NULL, kind INTEGER NOT NULL, is_copy INTEGER NOT NULL,"
       "  PRIMARY KEY (job, host, round, is_copy));" CHANGES_TABLE INF_KEPT_FILES_TABLES;
 
+/* Until 0.12.0, a script's --ntasks-per-node was stored only as the slots that it had chosen. */
+static gboolean
+add_ranks_per_node (InfDb *db, GError **error)
+{
+  g_auto (InfDbQuery) rows = inf_db_query (db, error, "SELECT rowid, spec FROM jobs");
+  gint64 rowid;
+  GBytes *column;
+
+  while (inf_db_next (&rows, INF_DB_INTO (rowid), INF_DB_INTO (column)))
+    {
+      g_autoptr (GBytes) old = column;
+      g_autoptr (InfJobSpec) spec
+          = old ? inf_message_decode (&inf_job_spec_stored_type, old, NULL) : NULL;
+
+      if (!spec || !spec->is_script || spec->is_workflow || spec->slots == 0)
+        continue;
+      spec->ranks_per_node = spec->slots / MAX (spec->cpus_per_rank, 1);
+      g_autoptr (GBytes) converted = inf_message_encode (&inf_job_spec_stored_type, spec);
+      if (!inf_db_execute (db, error, "UPDATE jobs SET spec = ? WHERE rowid = ?",
+                           INF_DB_BYTES (converted), INF_DB_INT (rowid)))
+        return FALSE;
+    }
+  return !rows.has_failed;
+}
+
 static const InfDbMigration migrations[] = {
   { RUNS_TABLE
     "INSERT INTO runs SELECT batch, job, NULL FROM unbilled; DROP TABLE unbilled;"
@@ -77,6 +102,7 @@ static const InfDbMigration migrations[] = {
     "  = CAST ('job findings' || substr (spec, length ('stored job spec') + 1) AS BLOB)" },
   { CHANGES_TABLE },
   { "ALTER TABLE jobs DROP COLUMN reason;" INF_KEPT_FILES_TABLES },
+  { .convert = add_ranks_per_node },
   { NULL },
 };
 
