@@ -52,6 +52,7 @@ typedef struct
   gint64 refused_until_us;
   gint64 silent_since_us; /* since when a host is silent and this node is online, or 0 */
   gboolean was_overdue;   /* see is_wait_overdue(); after the job's last event */
+  InfPlan *behind_plan;   /* the last result of get_behind_plan(), or NULL */
 } Entry;
 
 typedef struct
@@ -132,6 +133,7 @@ entry_free (gpointer data)
     on_run_removed (entry->active, entry->active->runners->pdata[i], entry);
   g_clear_pointer (&entry->scheduled.refusers, g_hash_table_unref);
   g_bytes_unref (entry->scheduled.sample);
+  g_clear_pointer (&entry->behind_plan, inf_plan_unref);
   g_object_unref (entry->active);
   if (entry->array)
     g_signal_handlers_disconnect_by_data (entry->array, entry);
@@ -640,6 +642,19 @@ report_contention (InfDispatcher *self, guint n_waiting)
     }
 }
 
+/* Returns: (transfer none): the plan of a job that waits for the job named in @ahead. Wording it
+ *   again for each job would take most of the time of a pass */
+static InfPlan *
+get_behind_plan (Entry *entry, InfCause *ahead)
+{
+  if (entry->behind_plan && g_str_equal (entry->behind_plan->cause->then->other, ahead->other))
+    return entry->behind_plan;
+  g_clear_pointer (&entry->behind_plan, inf_plan_unref);
+  entry->behind_plan
+      = inf_plan_new_busy (&(InfCause){ INF_CAUSE_BEHIND_EARLIER_JOBS, .then = ahead });
+  return entry->behind_plan;
+}
+
 static void
 place_jobs (InfDispatcher *self)
 {
@@ -664,7 +679,7 @@ place_jobs (InfDispatcher *self)
       if (plan && ahead.other && inf_cause_is (plan->cause, INF_CAUSE_BEHIND_EARLIER_JOBS))
         {
           inf_plan_unref (plan);
-          plan = inf_plan_new_busy (&(InfCause){ INF_CAUSE_BEHIND_EARLIER_JOBS, .then = &ahead });
+          plan = inf_plan_ref (get_behind_plan (entry, &ahead));
         }
       if (plan && plan->code == INF_ERROR_BUSY)
         ahead.other = entry->job->name;

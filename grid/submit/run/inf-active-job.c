@@ -324,7 +324,8 @@ inf_active_job_follow_plan (InfActiveJob *self, InfPlan *plan)
   const InfJobEvent refusal = { .type = INF_JOB_EVENT_NO_HOSTS,
                                 .obstacle = { .code = plan->code, .cause = plan->cause } };
 
-  inf_set_string (&self->wait_reason, g_strdup (plan->reason));
+  if (has_new_reason)
+    inf_set_string (&self->wait_reason, g_strdup (plan->reason));
   if (inf_plan_is_possible (plan))
     {
       g_autoptr (InfRun) run = inf_run_new (self->job);
