@@ -14,6 +14,20 @@
 #define PROGRAM_FOLDERS "^(/usr(/local)?)?/(s?bin|lib(x?32|64|exec)?|etc)(/|$)"
 #define PARENTS_OF_SOFTWARE "^/usr(/local)?(/share|/include)?$|^/(opt|run|var|var/lib|var/tmp)$"
 
+static gpointer
+compile_pattern (gpointer pattern)
+{
+  return g_regex_new (pattern, 0, 0, NULL);
+}
+
+/* Each decoded job is checked, and compiling takes much longer than matching.
+ * @regex: belongs to @pattern */
+static gboolean
+matches (GOnce *regex, const char *pattern, const char *path)
+{
+  return g_regex_match (g_once (regex, compile_pattern, (gpointer)pattern), path, 0, NULL);
+}
+
 /**
  * inf_path_get_below:
  *
@@ -139,12 +153,14 @@ inf_job_path_to_absolute (const char *working_dir, const char *job_path)
 gboolean
 inf_job_folder_can_hold (const char *path)
 {
+  static GOnce regex = G_ONCE_INIT;
+
   if (strlen (path) > MAX_SHARED_PATH_BYTES || !g_utf8_validate (path, -1, NULL))
     return FALSE;
   for (const char *c = path; *c; c = g_utf8_next_char (c))
     if (!g_unichar_isprint (g_utf8_get_char (c)))
       return FALSE;
-  return *path == '/' && !g_regex_match_simple (IRREGULAR_COMPONENT "|" SANDBOX_PATHS, path, 0, 0);
+  return *path == '/' && !matches (&regex, IRREGULAR_COMPONENT "|" SANDBOX_PATHS, path);
 }
 
 /**
@@ -159,8 +175,10 @@ inf_job_folder_can_hold (const char *path)
 gboolean
 inf_job_folder_can_cover (const char *dir)
 {
+  static GOnce regex = G_ONCE_INIT;
+
   return inf_job_folder_can_hold (dir)
-         && !g_regex_match_simple (PROGRAM_FOLDERS "|" PARENTS_OF_SOFTWARE, dir, 0, 0);
+         && !matches (&regex, PROGRAM_FOLDERS "|" PARENTS_OF_SOFTWARE, dir);
 }
 
 /**
