@@ -18,6 +18,23 @@ inf_task_query_count (InfTaskQuery *query, InfArrayTaskState state)
   return query->n_matching > query->offset && query->n_matching - query->offset <= query->limit;
 }
 
+/* Counts those of the next @n_tasks that are outside the page whatever their states.
+ * Returns: how many that are */
+guint
+inf_task_query_skip (InfTaskQuery *query, guint n_tasks)
+{
+  guint n_skipped = 0;
+
+  if (*query->state)
+    return 0;
+  if (query->n_matching < query->offset)
+    n_skipped = MIN (query->offset - query->n_matching, n_tasks);
+  else if (query->n_matching - query->offset >= query->limit)
+    n_skipped = n_tasks;
+  query->n_matching += n_skipped;
+  return n_skipped;
+}
+
 /* Checks the `state` that a client has sent for a query. */
 gboolean
 inf_task_query_check_state (const char *state, GError **error)

@@ -26,4 +26,5 @@ typedef struct
 
 gboolean inf_task_query_matches (const InfTaskQuery *query, InfArrayTaskState state);
 gboolean inf_task_query_count (InfTaskQuery *query, InfArrayTaskState state);
+guint inf_task_query_skip (InfTaskQuery *query, guint n_tasks);
 gboolean inf_task_query_check_state (const char *state, GError **error);

@@ -460,7 +460,9 @@ get_host_name (const InfTaskTable *table, const InfTaskRow *row)
 void
 inf_task_table_query (const InfTaskTable *table, const InfTaskRow **rows, InfTaskQuery *query)
 {
-  for (guint i = 0; i < table->n_tasks; i++)
+  guint n_skipped = inf_task_query_skip (query, table->n_tasks);
+
+  for (guint i = n_skipped; i < table->n_tasks; i++)
     {
       const InfTaskRow *row = rows[i];
       InfArrayTaskState shown = get_shown_state (table, row);
@@ -490,6 +492,7 @@ inf_task_table_query (const InfTaskTable *table, const InfTaskRow **rows, InfTas
         .cause = cause,
       };
       query->func (&view, query->user_data);
+      i += inf_task_query_skip (query, table->n_tasks - i - 1);
     }
 }
 

@@ -92,6 +92,11 @@ assert_same_page (Fixture *f, InfTaskPager *pager, const char *state, guint offs
   g_assert_true (inf_task_pager_query (pager, &paged, NULL));
   g_assert_cmpstr (found->str, ==, expected->str);
   g_assert_cmpuint (paged.n_matching, ==, whole.n_matching);
+
+  guint n_lines = 0;
+  for (const char *c = found->str; *c; c++)
+    n_lines += *c == '\n';
+  g_assert_cmpuint (n_lines, ==, MIN (limit, paged.n_matching - MIN (offset, paged.n_matching)));
   return paged.n_matching;
 }
 
