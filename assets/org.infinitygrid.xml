@@ -540,7 +540,7 @@
       <arg name="total" type="u" direction="out"/>
       <arg name="jobs" type="aa{sv}" direction="out"/>
     </method>
-    <!-- Like ListRange, but much faster: each job has only those of KEYS whose values are not the
+    <!-- Like ListRange, but faster: each job has only those of KEYS whose values are not the
          default. -->
     <method name="ListFields">
       <arg name="filter" type="s" direction="in"/>
@@ -549,6 +549,17 @@
       <arg name="keys" type="as" direction="in"/>
       <arg name="total" type="u" direction="out"/>
       <arg name="jobs" type="aa{sv}" direction="out"/>
+    </method>
+    <!-- Like ListRange, but fastest: each job has only what `infinity jobs` shows by default. It is
+         an encoded "job summary" message, whose format may change with each release. -->
+    <method name="ListSummaries">
+      <arg name="filter" type="s" direction="in"/>
+      <arg name="offset" type="u" direction="in"/>
+      <arg name="limit" type="u" direction="in"/>
+      <arg name="total" type="u" direction="out"/>
+      <arg name="jobs" type="aay" direction="out">
+        <annotation name="org.gtk.GDBus.C.ForceGVariant" value="true"/>
+      </arg>
     </method>
     <!-- Returns the job's spec, which can be submitted again as a new job. The exception is a job
          that read standard input: its spec has the key "needs-stdin", which Submit rejects. -->
@@ -680,6 +691,12 @@
     <!-- Deletes a finished job and its log, but not its result. -->
     <method name="Remove">
       <arg name="job" type="s" direction="in"/>
+    </method>
+    <!-- Like Remove, for up to 100 jobs. It skips those that do not exist, and removes none after
+         any other error. -->
+    <method name="RemoveMany">
+      <arg name="jobs" type="as" direction="in"/>
+      <arg name="removed" type="u" direction="out"/>
     </method>
     <signal name="JobRemoved">
       <arg name="id" type="s"/>

@@ -129,6 +129,23 @@ inf_list_printer_add (InfListPrinter *self, GVariant *rows)
   self->has_rows = TRUE;
 }
 
+/* Adds a row as inf_table_add_record() does. The format must not be JSON. */
+void
+inf_list_printer_add_record (InfListPrinter *self, gpointer record)
+{
+  g_assert (!inf_list_options.is_json);
+  if (inf_list_options.is_quiet)
+    {
+      g_autofree char *id = inf_table_get_record_text (self->columns, self->id_key, record);
+
+      g_string_append (self->text, id);
+      g_string_append_c (self->text, '\n');
+    }
+  else
+    inf_table_add_record (self->table, record);
+  self->has_rows = TRUE;
+}
+
 static void
 print_added (InfListPrinter *self)
 {

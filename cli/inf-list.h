@@ -52,6 +52,7 @@ typedef struct _InfListPrinter InfListPrinter;
 InfListPrinter *inf_list_printer_new (const InfColumn *columns, const char *id_key, GError **error);
 void inf_list_printer_free (InfListPrinter *self);
 void inf_list_printer_add (InfListPrinter *self, GVariant *rows);
+void inf_list_printer_add_record (InfListPrinter *self, gpointer record);
 gboolean inf_list_printer_flush (InfListPrinter *self);
 void inf_list_printer_finish (InfListPrinter *self, const char *empty_text);
 

@@ -379,16 +379,14 @@ title_cells (GPtrArray *columns)
   return cells;
 }
 
-static char **
-row_cells (const InfColumn *all, GPtrArray *columns, GVariant *rows, gsize index)
+static void
+add_row (InfTable *self, const Row *row)
 {
-  g_autoptr (GVariant) value = g_variant_get_child_value (rows, index);
-  g_auto (Row) row = decode_row (all, value);
-  char **cells = g_new0 (char *, columns->len + 1);
+  char **cells = g_new0 (char *, self->columns->len + 1);
 
-  for (guint i = 0; i < columns->len; i++)
-    cells[i] = format_cell (g_ptr_array_index (columns, i), &row, TRUE);
-  return cells;
+  for (guint i = 0; i < self->columns->len; i++)
+    cells[i] = format_cell (g_ptr_array_index (self->columns, i), row, TRUE);
+  g_ptr_array_add (self->lines, cells);
 }
 
 static char *
@@ -449,7 +447,19 @@ void
 inf_table_add_rows (InfTable *self, GVariant *rows)
 {
   for (gsize i = 0; i < g_variant_n_children (rows); i++)
-    g_ptr_array_add (self->lines, row_cells (self->all, self->columns, rows, i));
+    {
+      g_autoptr (GVariant) value = g_variant_get_child_value (rows, i);
+      g_auto (Row) row = decode_row (self->all, value);
+
+      add_row (self, &row);
+    }
+}
+
+/* Adds a decoded row. No selected column may have a `format` function. */
+void
+inf_table_add_record (InfTable *self, gpointer record)
+{
+  add_row (self, &(Row){ .type = inf_table_get_row_type (self->all), .record = record });
 }
 
 /* The first page has the header, and decides which columns fit. Later ones only widen them.
@@ -514,6 +524,15 @@ inf_table_get_text (const InfColumn *columns, const char *key, GVariant *value)
   g_auto (Row) row = decode_row (columns, value);
 
   return column ? format_cell (column, &row, FALSE) : g_strdup ("-");
+}
+
+/* Like inf_table_get_text(), for a row as in inf_table_add_record(). */
+char *
+inf_table_get_record_text (const InfColumn *columns, const char *key, gpointer record)
+{
+  const Row row = { .type = inf_table_get_row_type (columns), .record = record };
+
+  return format_cell (find_column (columns, key), &row, FALSE);
 }
 
 /**

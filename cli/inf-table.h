@@ -67,6 +67,7 @@ InfTable *inf_table_new (const InfColumn *columns, const char *selection, gsize 
                          GError **error);
 void inf_table_free (InfTable *self);
 void inf_table_add_rows (InfTable *self, GVariant *rows);
+void inf_table_add_record (InfTable *self, gpointer record);
 char *inf_table_render_page (InfTable *self);
 
 const InfRecordType *inf_table_get_row_type (const InfColumn *columns);
@@ -75,6 +76,7 @@ char *inf_table_render (const InfColumn *columns, GVariant *rows, const char *se
 char *inf_table_render_cells (const InfColumn *columns, const GPtrArray *rows, gsize width);
 char *inf_table_format_value (InfCell cell, GVariant *value);
 char *inf_table_get_text (const InfColumn *columns, const char *key, GVariant *row);
+char *inf_table_get_record_text (const InfColumn *columns, const char *key, gpointer record);
 char *inf_table_render_record (const InfColumn *columns, GVariant *row);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfTable, inf_table_free)

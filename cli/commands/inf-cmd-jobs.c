@@ -114,21 +114,26 @@ warn_of_undelivered (InfDBusJobs1 *jobs, GError **error)
   return TRUE;
 }
 
-/* Returns: (nullable): as in #InfJobListing */
-static const char *const *
-choose_keys (void)
-{
-  static const char *const quiet_keys[] = { "id", "name", "condition", NULL };
-
-  if (inf_list_options.is_json || inf_list_options.columns)
-    return NULL;
-  return inf_list_options.is_quiet ? quiet_keys : inf_job_main_keys;
-}
-
 static void
 add_page (GVariant *jobs, gpointer printer)
 {
   inf_list_printer_add (printer, jobs);
+}
+
+static void
+add_summary (InfJobView *job, gpointer printer)
+{
+  inf_list_printer_add_record (printer, job);
+}
+
+static gboolean
+add_jobs (InfDBusJobs1 *jobs, const char *filter, InfListPrinter *printer, GError **error)
+{
+  const InfJobListing listing = { filter, .condition = selects_condition () ? opt_state : NULL };
+
+  if (inf_list_options.is_json || inf_list_options.columns)
+    return inf_job_listing_read (jobs, &listing, add_page, printer, error);
+  return inf_job_listing_read_summaries (jobs, &listing, add_summary, printer, error);
 }
 
 static int
@@ -148,9 +153,7 @@ run_rows (char **arguments, GError **error)
   if (!printer)
     return INF_EXIT_USAGE;
   jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
-  const InfJobListing listing
-      = { filter, .keys = choose_keys (), .condition = selects_condition () ? opt_state : NULL };
-  if (!jobs || !inf_job_listing_read (jobs, &listing, add_page, printer, error))
+  if (!jobs || !add_jobs (jobs, filter, printer, error))
     return INF_EXIT_FAILURE;
 
   gboolean is_for_script = inf_list_options.is_quiet || inf_list_options.is_json;
@@ -532,6 +535,12 @@ cancel_matches (InfDBusJobs1 *jobs, char **arguments, GError **error)
   return cancel_jobs (jobs, reversed, error);
 }
 
+static void
+add_name (InfJobView *job, gpointer names)
+{
+  g_strv_builder_add (names, job->name);
+}
+
 static int
 run_cancel (char **arguments, GError **error)
 {
@@ -546,15 +555,12 @@ run_cancel (char **arguments, GError **error)
     return cancel_matches (jobs, arguments, error);
 
   /* The newest job comes first, so queued jobs don't start on the hosts that become free. */
-  g_autoptr (GVariant) rows
-      = jobs ? inf_job_listing_fetch (jobs, &(InfJobListing){ "active" }, error) : NULL;
-  g_autoptr (GPtrArray) active
-      = rows ? inf_record_list_from_variant (&inf_job_view_type, rows, error) : NULL;
-  if (!active)
+  g_autoptr (GStrvBuilder) active = g_strv_builder_new ();
+  if (!jobs
+      || !inf_job_listing_read_summaries (jobs, &(InfJobListing){ "active" }, add_name, active,
+                                          error))
     return INF_EXIT_FAILURE;
-  g_auto (GStrv) names = g_new0 (char *, active->len + 1);
-  for (guint i = 0; i < active->len; i++)
-    names[i] = g_strdup (((InfJobView *)active->pdata[i])->name);
+  g_auto (GStrv) names = g_strv_builder_end (active);
   if (!names[0])
     inf_terminal_message ("No active jobs.");
   return cancel_jobs (jobs, names, error);
@@ -847,37 +853,56 @@ run_retry (char **arguments, GError **error)
   return retry_job (jobs, name, limits, TRUE, error);
 }
 
-static int
-remove_old (InfDBusJobs1 *jobs, gint64 before_unix_us, GError **error)
+/* Skips jobs that another command has removed since they were listed.
+ * @ret_n_removed: (out) (optional) */
+static gboolean
+remove_listed (InfDBusJobs1 *jobs, const GPtrArray *names, guint *ret_n_removed, GError **error)
 {
-  static const char *const keys[] = { "id", "name", "state", "finished-unix", NULL };
-  g_autoptr (GVariant) list
-      = inf_job_listing_fetch (jobs, &(InfJobListing){ "", .keys = keys }, error);
-  g_autoptr (GPtrArray) all
-      = list ? inf_record_list_from_variant (&inf_job_view_type, list, error) : NULL;
   g_autoptr (InfProgress) progress = inf_progress_new_delayed ();
   guint n_removed = 0;
 
-  if (!all)
-    return INF_EXIT_FAILURE;
-  for (guint i = 0; i < all->len; i++)
+  for (guint start = 0; start < names->len; start += INF_JOBS_MAX_REMOVED)
     {
-      const InfJobView *job = all->pdata[i];
+      guint n_names = MIN (names->len - start, INF_JOBS_MAX_REMOVED);
+      const char *part[INF_JOBS_MAX_REMOVED + 1] = { NULL };
+      guint n_found;
 
-      if (job->state < INF_JOB_DONE || job->finished_unix >= before_unix_us)
-        continue;
-      g_autoptr (GError) failure = NULL;
-      /* Another command may have removed it since it was listed. */
-      if (inf_dbus_jobs1_call_remove_sync (jobs, job->id, NULL, &failure))
-        n_removed++;
-      else if (!inf_error_is_not_found (failure))
-        {
-          g_propagate_error (error, g_steal_pointer (&failure));
-          return INF_EXIT_FAILURE;
-        }
-      inf_progress_count (progress, "Removing", i + 1, all->len);
+      memcpy (part, names->pdata + start, n_names * sizeof *part);
+      if (!inf_dbus_jobs1_call_remove_many_sync (jobs, part, &n_found, NULL, error))
+        return FALSE;
+      n_removed += n_found;
+      inf_progress_count (progress, "Removing", start + n_names, names->len);
     }
-  inf_progress_hide (progress);
+  if (ret_n_removed)
+    *ret_n_removed = n_removed;
+  return TRUE;
+}
+
+typedef struct
+{
+  gint64 before_unix_us;
+  GPtrArray *ids;
+} OldJobs;
+
+static void
+add_if_old (InfJobView *job, gpointer user_data)
+{
+  OldJobs *old = user_data;
+
+  if (is_finished (job) && job->finished_unix < old->before_unix_us)
+    g_ptr_array_add (old->ids, g_strdup (job->id));
+}
+
+static int
+remove_old (InfDBusJobs1 *jobs, gint64 before_unix_us, GError **error)
+{
+  g_autoptr (GPtrArray) ids = g_ptr_array_new_with_free_func (g_free);
+  OldJobs old = { before_unix_us, ids };
+  guint n_removed;
+
+  if (!inf_job_listing_read_summaries (jobs, &(InfJobListing){ "" }, add_if_old, &old, error)
+      || !remove_listed (jobs, ids, &n_removed, error))
+    return INF_EXIT_FAILURE;
   inf_terminal_message ("Removed %u job%s.", n_removed, n_removed == 1 ? "" : "s");
   return INF_EXIT_SUCCESS;
 }
@@ -896,10 +921,16 @@ run_rm (char **arguments, GError **error)
   g_auto (GStrv) names = jobs ? expand_patterns (jobs, arguments, &finished, error) : NULL;
   if (!names)
     return INF_EXIT_FAILURE;
+  /* A job that the user has named must exist. */
+  g_autoptr (GPtrArray) matches = g_ptr_array_new ();
   for (char **name = names; *name; name++)
-    if (!inf_dbus_jobs1_call_remove_sync (jobs, *name, NULL, error))
-      return INF_EXIT_FAILURE;
-  return INF_EXIT_SUCCESS;
+    {
+      if (!g_strv_contains ((const char *const *)arguments, *name))
+        g_ptr_array_add (matches, *name);
+      else if (!inf_dbus_jobs1_call_remove_sync (jobs, *name, NULL, error))
+        return INF_EXIT_FAILURE;
+    }
+  return remove_listed (jobs, matches, NULL, error) ? INF_EXIT_SUCCESS : INF_EXIT_FAILURE;
 }
 
 static gboolean

@@ -3,19 +3,24 @@
 #include "cli/inf-daemon-connection.h"
 #include "cli/inf-progress.h"
 #include "common/inf-error.h"
-#include "libinfinity/views/inf-job-view.h"
+#include "common/record/inf-message.h"
 
 #define ROWS_PER_PAGE 1000
+
+static gboolean
+has_condition (const InfJobListing *listing, const char *condition)
+{
+  return !listing->condition || g_str_equal (condition, listing->condition);
+}
 
 static gboolean
 is_selected (const InfJobListing *listing, GVariant *row)
 {
   const char *condition = "";
 
-  if (!listing->condition)
-    return TRUE;
-  g_variant_lookup (row, "condition", "&s", &condition);
-  return g_str_equal (condition, listing->condition);
+  if (listing->condition)
+    g_variant_lookup (row, "condition", "&s", &condition);
+  return has_condition (listing, condition);
 }
 
 static gboolean
@@ -64,6 +69,44 @@ inf_job_listing_read (InfDBusJobs1 *jobs, const InfJobListing *listing, InfJobPa
         }
       g_autoptr (GVariant) page = g_variant_ref_sink (g_variant_builder_end (&builder));
       func (page, user_data);
+      if (n_rows == 0)
+        break;
+      offset += (guint32)n_rows;
+      inf_progress_count (progress, "Listing", offset, total);
+    }
+  return TRUE;
+}
+
+/* Calls @func with each job of the list. This is the fastest way to list jobs, and ignores the
+ * `keys` of @listing. */
+gboolean
+inf_job_listing_read_summaries (InfDBusJobs1 *jobs, const InfJobListing *listing,
+                                InfJobSummaryFunc func, gpointer user_data, GError **error)
+{
+  g_autoptr (InfProgress) progress = inf_progress_new_delayed ();
+  g_autoptr (GHashTable) seen_names = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  guint32 total = 0;
+
+  for (guint32 offset = 0; offset == 0 || offset < total;)
+    {
+      g_autoptr (GVariant) page = NULL;
+
+      if (!inf_dbus_jobs1_call_list_summaries_sync (jobs, listing->filter, offset, ROWS_PER_PAGE,
+                                                    &total, &page, NULL, error))
+        return FALSE;
+      gsize n_rows = g_variant_n_children (page);
+      for (gsize i = 0; i < n_rows; i++)
+        {
+          g_autoptr (GVariant) row = g_variant_get_child_value (page, i);
+          g_autoptr (GBytes) message = g_variant_get_data_as_bytes (row);
+          g_autoptr (InfJobView) job = inf_message_decode (&inf_job_summary_type, message, error);
+
+          if (!job)
+            return FALSE;
+          gboolean is_new = g_hash_table_add (seen_names, g_strdup (job->name));
+          if (is_new && has_condition (listing, inf_job_condition_names[job->condition]))
+            func (job, user_data);
+        }
       if (n_rows == 0)
         break;
       offset += (guint32)n_rows;

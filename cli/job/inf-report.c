@@ -206,6 +206,7 @@ format_slots (gconstpointer record)
   return host->slots ? g_strdup_printf ("%u", host->slots) : NULL;
 }
 
+/* The columns that are not extra, and the id, may use only what #inf_job_summary_type has. */
 const InfColumn inf_job_columns[] = {
   { "id", "ID", INF_CELL_ID, .is_extra = TRUE },
   { "name", "NAME", INF_CELL_TEXT },
@@ -225,12 +226,6 @@ const InfColumn inf_job_columns[] = {
   { "result", "RESULT", INF_CELL_TEXT, .is_extra = TRUE },
   { .row_type = &inf_job_view_type },
 };
-
-/* The fields from which the columns that are not extra are made. Each costs time in long lists. */
-const char *const inf_job_main_keys[]
-    = { "name",     "state",         "condition",     "reason", "cause",      "restart-cause",
-        "progress", "progress-text", "blocked",       "hosts",  "elapsed-us", "array",
-        "workflow", "delivery",      "awaits-answer", NULL };
 
 static const InfColumn detail_columns[] = {
   { "id", "ID", INF_CELL_TEXT },

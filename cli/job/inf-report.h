@@ -13,7 +13,6 @@ typedef struct
 } InfOutputTotals;
 
 extern const InfColumn inf_job_columns[];
-extern const char *const inf_job_main_keys[];
 
 char *inf_job_report_explain_plan (const InfPlanView *plan);
 char *inf_job_report_format_credits (guint64 ucredits);

@@ -598,6 +598,13 @@ inf_job_queue_select (InfJobQueue *jobs, const char *filter, guint offset, guint
   return inf_job_store_select (jobs->job_store, filter, offset, limit, ret_total, error);
 }
 
+/* Returns: (transfer none) (nullable): the job in row @index as an active job */
+InfActiveJob *
+inf_job_queue_lookup_row (InfJobQueue *jobs, const InfJobRows *rows, guint index)
+{
+  return g_hash_table_lookup (jobs->active_jobs, inf_job_rows_get_id (rows, index));
+}
+
 /**
  * inf_job_queue_read:
  *
@@ -607,11 +614,10 @@ inf_job_queue_select (InfJobQueue *jobs, const char *filter, guint offset, guint
 InfJob *
 inf_job_queue_read (InfJobQueue *jobs, const InfJobRows *rows, guint index)
 {
-  g_autoptr (InfJob) stored = inf_job_rows_read (rows, index);
-  InfActiveJob *active = stored ? g_hash_table_lookup (jobs->active_jobs, stored->id_text) : NULL;
+  InfActiveJob *active = inf_job_queue_lookup_row (jobs, rows, index);
 
   return active ? inf_record_ref (inf_job_driver_sync_clock (active->driver))
-                : g_steal_pointer (&stored);
+                : inf_job_rows_read (rows, index);
 }
 
 guint64
@@ -670,26 +676,35 @@ inf_job_queue_find_active (InfJobQueue *jobs, const InfJob *job, GError **error)
 
 /**
  * inf_job_queue_remove:
- * @error: #INF_ERROR_INVALID if the job has not finished, or an error from the job store
+ * @removed: (element-type InfJob)
+ * @error: #INF_ERROR_INVALID if a job has not finished, or an error from the job store
  *
- * Deletes a job, its log, and the files that were retained for a retry or after a save error.
+ * Deletes the jobs, their logs, and the files that were retained for a retry or after a save error.
+ * After an error, no job is deleted.
  */
 gboolean
-inf_job_queue_remove (InfJobQueue *jobs, InfJob *job, GError **error)
+inf_job_queue_remove (InfJobQueue *jobs, const GPtrArray *removed, GError **error)
 {
-  g_autofree char *log = inf_job_streams_dup_log_path (jobs->context, job->id_text);
+  InfJob **list = (InfJob **)removed->pdata;
 
-  if (g_hash_table_contains (jobs->active_jobs, job->id_text))
-    return inf_error_set (error, INF_ERROR_INVALID, "job %s has not finished; cancel it first",
-                          job->name);
-  if (inf_job_has_undelivered_outputs (job)
-      && !inf_results_set_undelivered (jobs->context->results, job->name, TRUE, error))
+  for (guint i = 0; i < removed->len; i++)
+    if (inf_job_queue_lookup (jobs, list[i]))
+      return inf_error_set (error, INF_ERROR_INVALID, "job %s has not finished; cancel it first",
+                            list[i]->name);
+  for (guint i = 0; i < removed->len; i++)
+    if (inf_job_has_undelivered_outputs (list[i])
+        && !inf_results_set_undelivered (jobs->context->results, list[i]->name, TRUE, error))
+      return FALSE;
+  if (!inf_job_store_remove (jobs->job_store, list, removed->len, error))
     return FALSE;
-  if (!inf_job_store_remove (jobs->job_store, job, error))
-    return FALSE;
-  inf_result_writer_set_inputs (jobs->result_writer, job->id_text, NULL);
-  inf_result_writer_release_outputs (jobs->result_writer, job->id_text);
-  inf_job_log_remove (log);
+  for (guint i = 0; i < removed->len; i++)
+    {
+      g_autofree char *log = inf_job_streams_dup_log_path (jobs->context, list[i]->id_text);
+
+      inf_result_writer_set_inputs (jobs->result_writer, list[i]->id_text, NULL);
+      inf_result_writer_release_outputs (jobs->result_writer, list[i]->id_text);
+      inf_job_log_remove (log);
+    }
   return TRUE;
 }
 

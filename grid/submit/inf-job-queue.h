@@ -41,11 +41,12 @@ void inf_job_queue_find_predecessors (InfJobQueue *jobs, const InfJobSpec *spec,
 InfJob *inf_job_queue_get (InfJobQueue *jobs, const char *text, GError **error);
 InfJobRows *inf_job_queue_select (InfJobQueue *jobs, const char *filter, guint offset, guint limit,
                                   guint *ret_total, GError **error);
+InfActiveJob *inf_job_queue_lookup_row (InfJobQueue *jobs, const InfJobRows *rows, guint index);
 InfJob *inf_job_queue_read (InfJobQueue *jobs, const InfJobRows *rows, guint index);
 guint64 inf_job_queue_get_log_size_bytes (InfJobQueue *jobs, InfJob *job);
 InfJobRunner *inf_job_queue_find_runner (InfJobQueue *self, const guint8 *run_id);
 InfActiveJob *inf_job_queue_find_active (InfJobQueue *jobs, const InfJob *job, GError **error);
-gboolean inf_job_queue_remove (InfJobQueue *jobs, InfJob *job, GError **error);
+gboolean inf_job_queue_remove (InfJobQueue *jobs, const GPtrArray *removed, GError **error);
 gboolean inf_job_queue_is_finishing (InfJobQueue *jobs, const InfJob *job);
 guint inf_job_queue_count_active (InfJobQueue *jobs);
 gboolean inf_job_queue_is_idle (InfJobQueue *jobs, gboolean counts_detached);

@@ -244,6 +244,35 @@ static const InfField job_fields[] = {
 const InfRecordType inf_job_view_type
     = { "job", INF_FIELDS (InfJobView, job_fields), INF_RECORD_DICTIONARY };
 
+static const InfField summary_fields[] = {
+  { "id", INF_STRING (InfJobView, id) },
+  { "name", INF_STRING (InfJobView, name) },
+  { "state", INF_ENUM (InfJobView, state, inf_job_state_names) },
+  { "condition", INF_ENUM (InfJobView, condition, inf_job_condition_names) },
+  { "reason", INF_STRING (InfJobView, reason) },
+  { "cause", INF_CAUSE (InfJobView, cause) },
+  { "restart-cause", INF_CAUSE (InfJobView, restart_cause) },
+  { "progress", INF_DOUBLE (InfJobView, progress) },
+  { "progress-text", INF_STRING (InfJobView, progress_text) },
+  { "blocked", INF_BOOLEAN (InfJobView, is_blocked) },
+  { "hosts", INF_STRV (InfJobView, hosts) },
+  { "elapsed-us", INF_INT64 (InfJobView, elapsed_us) },
+  { "finished-unix", INF_INT64 (InfJobView, finished_unix) },
+  { "array", INF_BOOLEAN (InfJobView, is_array) },
+  { "tasks", INF_UINT32 (InfJobView, array.n_tasks) },
+  { "done-tasks", INF_UINT32 (InfJobView, array.n_done) },
+  { "failed-tasks", INF_UINT32 (InfJobView, array.n_failed) },
+  { "steps", INF_UINT32 (InfJobView, workflow.n_steps) },
+  { "ended-steps", INF_UINT32 (InfJobView, workflow.n_ended) },
+  { "failed-steps", INF_UINT32 (InfJobView, workflow.n_failed) },
+  { "delivery", INF_ENUM (InfJobView, delivery, delivery_names) },
+  { "awaits-answer", INF_BOOLEAN (InfJobView, awaits_answer) },
+};
+
+/* What a list of jobs shows by default. All other members of a decoded #InfJobView are zero. */
+const InfRecordType inf_job_summary_type
+    = { "job summary", INF_FIELDS (InfJobView, summary_fields), .max_size_bytes = 64 << 20 };
+
 static const InfField job_file_fields[] = {
   { "name", INF_STRING (InfJobFileView, name) },
   { "size-bytes", INF_UINT64 (InfJobFileView, size_bytes), .unit = INF_UNIT_BYTES },

@@ -9,6 +9,9 @@
 #include "libinfinity/views/inf-progress-line.h"
 #include "libinfinity/views/inf-software-view.h"
 
+/* The most jobs in one call of Jobs1.RemoveMany. */
+#define INF_JOBS_MAX_REMOVED 100
+
 /* A job's use of one host. */
 typedef struct
 {
@@ -169,7 +172,7 @@ typedef struct
 } InfJobFileView;
 
 extern const InfRecordType inf_usage_view_type, inf_host_cost_view_type, inf_state_times_view_type,
-    inf_job_view_type, inf_job_file_view_type;
+    inf_job_view_type, inf_job_summary_type, inf_job_file_view_type;
 
 const InfArrayView *inf_job_view_get_tasks (const InfJobView *job);
 char *inf_job_view_describe_failed_outputs (const InfJobView *job);

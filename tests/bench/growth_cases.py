@@ -152,7 +152,7 @@ KEYS = [
 JOB_RECORDS = [
     prepare("infinity run --name a-job-of-many taskadd --generate 10; infinity daemon stop; copy_jobs $N; infinity daemon start; sign_in"),
     prepare("await 'infinity peers | grep elm.*alive'; infinity jobs --all -q | sed -n 7p >id"),
-    linear("infinity jobs --all", "Jobs1.ListFields"),
+    linear("infinity jobs --all", "Jobs1.ListSummaries"),
     linear("infinity jobs --all --json", "Jobs1.ListRange"),
     linear("call Jobs1.List ''"),
     linear("infinity table '*'"),
@@ -171,7 +171,8 @@ JOB_RECORDS = [
     constant("http GET '/api/jobs?offset=50&limit=10'"),
     constant("http GET /api/jobs/$(<id)"),
     constant("http GET /metrics"),
-    linear("infinity job rm --older-than 1s", "Jobs1.Remove", once=True),
+    constant("infinity job rm $(<id)", "Jobs1.Remove", once=True),
+    linear("infinity job rm --older-than 1s", "Jobs1.RemoveMany", once=True),
 ]
 
 FINISHED_JOBS = [
@@ -217,7 +218,7 @@ QUEUE = [
     constant("infinity submit --no-software ./job.sh"),
     constant("infinity slurm sbatch job.sh"),
     linear("infinity slurm squeue"),
-    linear("infinity slurm sacct"),
+    linear("infinity slurm sacct", "Jobs1.ListFields"),
     constant("""post /api/plan '{"program": "taskadd"}'"""),
     constant("""post /api/jobs '{"program": "taskadd", "args": ["--generate", "5"]}'"""),
     constant("infinity job extend first 1s", "Jobs1.Extend"),
@@ -346,7 +347,8 @@ LEASES = [
     linear("http GET /api/leases", node="elm"),
     linear("infinity host history --changes", "Host1.ListChanges", "elm"),
     linear("infinity host pause; infinity host resume", "Host1.Pause Host1.Resume", "elm"),
-    constant("infinity host stop-lease $(\"$INFINITY\" host leases -q | tail -1)", "Host1.StopLease", "elm", once=True),
+    prepare("infinity host leases -q | tail -1 >lease", "elm"),
+    constant("infinity host stop-lease $(<lease)", "Host1.StopLease", "elm", once=True),
     prepare("infinity job cancel --all"),
 ]
 

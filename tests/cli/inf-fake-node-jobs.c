@@ -1,8 +1,9 @@
 #include "tests/cli/inf-fake-node-private.h"
 
 #include "common/inf-error.h"
-
-#include "common/inf-error.h"
+#include "common/inf-wire.h"
+#include "common/record/inf-message.h"
+#include "libinfinity/views/inf-job-view.h"
 #include "libinfinity/views/inf-plan-view.h"
 
 #include <gio/gunixfdlist.h>
@@ -159,16 +160,17 @@ on_list_jobs (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, const char 
   return TRUE;
 }
 
-static gboolean
-on_list_job_range (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, const char *filter,
-                   guint offset, guint limit, InfFakeNode *fake)
+/* Returns: (transfer floating) (nullable): a page of the jobs, unless the call has failed */
+static GVariant *
+list_page (InfFakeNode *fake, GDBusMethodInvocation *invocation, const char *filter, guint offset,
+           guint limit)
 {
   gsize n_jobs = g_variant_n_children (fake->job_list);
   GVariantBuilder builder;
 
   inf_fake_node_record (fake, "ListRange “%s” %u", filter, offset);
   if (inf_fake_node_fails (fake, invocation))
-    return TRUE;
+    return NULL;
   /* Return fewer jobs than requested, to exercise paging. */
   g_variant_builder_init (&builder, G_VARIANT_TYPE ("aa{sv}"));
   for (gsize i = offset; i < n_jobs && i < offset + MIN (limit, 2); i++)
@@ -176,8 +178,44 @@ on_list_job_range (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, const 
       g_autoptr (GVariant) job = g_variant_get_child_value (fake->job_list, i);
       g_variant_builder_add_value (&builder, job);
     }
-  inf_dbus_jobs1_complete_list_range (jobs, invocation, (guint32)n_jobs,
-                                      g_variant_builder_end (&builder));
+  return g_variant_builder_end (&builder);
+}
+
+static gboolean
+on_list_job_range (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, const char *filter,
+                   guint offset, guint limit, InfFakeNode *fake)
+{
+  GVariant *page = list_page (fake, invocation, filter, offset, limit);
+
+  if (page)
+    inf_dbus_jobs1_complete_list_range (jobs, invocation,
+                                        (guint32)g_variant_n_children (fake->job_list), page);
+  return TRUE;
+}
+
+/* An invalid job becomes an invalid message. */
+static gboolean
+on_list_job_summaries (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, const char *filter,
+                       guint offset, guint limit, InfFakeNode *fake)
+{
+  g_autoptr (GVariant) page = list_page (fake, invocation, filter, offset, limit);
+  GVariantBuilder builder;
+
+  if (!page)
+    return TRUE;
+  g_variant_builder_init (&builder, G_VARIANT_TYPE ("aay"));
+  for (gsize i = 0; i < g_variant_n_children (page); i++)
+    {
+      g_autoptr (GVariant) row = g_variant_get_child_value (page, i);
+      g_autoptr (InfJobView) job = inf_record_from_variant (&inf_job_view_type, row, NULL);
+      g_autoptr (GBytes) summary
+          = job ? inf_message_encode (&inf_job_summary_type, job) : g_bytes_new ("?", 1);
+
+      g_variant_builder_add_value (&builder, inf_wire_variant_from_bytes (summary));
+    }
+  inf_dbus_jobs1_complete_list_summaries (jobs, invocation,
+                                          (guint32)g_variant_n_children (fake->job_list),
+                                          g_variant_builder_end (&builder));
   return TRUE;
 }
 
@@ -296,6 +334,7 @@ inf_fake_node_connect_jobs (InfFakeNode *fake)
     { fake->jobs, "handle-list", G_CALLBACK (on_list_jobs) },
     { fake->jobs, "handle-list-range", G_CALLBACK (on_list_job_range) },
     { fake->jobs, "handle-list-fields", G_CALLBACK (on_list_job_fields) },
+    { fake->jobs, "handle-list-summaries", G_CALLBACK (on_list_job_summaries) },
     { fake->jobs, "handle-get", G_CALLBACK (on_get_job) },
     { fake->jobs, "handle-get-summary", G_CALLBACK (on_get_summary) },
     { fake->jobs, "handle-cancel", G_CALLBACK (on_cancel) },

@@ -1,3 +1,5 @@
+#include "common/inf-wire.h"
+#include "common/record/inf-message.h"
 #include "libinfinity/views/inf-job-view.h"
 #include "libinfinity/views/inf-notices.h"
 #include "tests/client-app/inf-client-scenario.h"
@@ -33,6 +35,23 @@ complete_job (GVariant *given)
   view.submission_text = submission;
   view.checkpoint_text = checkpoint;
   return g_variant_ref_sink (inf_record_to_variant (&inf_job_view_type, &view));
+}
+
+/* Returns: (transfer floating): the reply of Jobs1.ListSummaries */
+static GVariant *
+summarize (const GPtrArray *jobs)
+{
+  GVariantBuilder builder = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aay"));
+
+  for (guint i = 0; i < jobs->len; i++)
+    {
+      g_autoptr (InfJobView) job
+          = inf_record_from_variant (&inf_job_view_type, jobs->pdata[i], NULL);
+      g_autoptr (GBytes) summary = inf_message_encode (&inf_job_summary_type, job);
+
+      g_variant_builder_add_value (&builder, inf_wire_variant_from_bytes (summary));
+    }
+  return g_variant_new ("(uaay)", jobs->len, &builder);
 }
 
 static void
@@ -89,6 +108,7 @@ main (int argc, char **argv)
   inf_desktop_node_set (node, "Host1.State", "{'state': <'hosting'>, 'leases': <@u 1>}");
   inf_desktop_node_answer (node, "Jobs1.ListRange", g_variant_new ("(u@aa{sv})", jobs->len, list));
   inf_desktop_node_answer (node, "Jobs1.ListFields", g_variant_new ("(u@aa{sv})", jobs->len, list));
+  inf_desktop_node_answer (node, "Jobs1.ListSummaries", summarize (jobs));
   inf_desktop_node_answer (node, "Host1.ListLeases", g_variant_new ("(@aa{sv})", leases));
   inf_desktop_node_answer (
       node, "Host1.CallNodes",

@@ -102,15 +102,60 @@ handle_get_spec (InfNode *node, const char *text, GError **error)
   return inf_job_spec_to_dictionary (spec);
 }
 
+static gboolean
+remove_jobs (InfOp *op, const GPtrArray *jobs, GError **error)
+{
+  if (!inf_job_queue_remove (inf_node_get_jobs (op->node), jobs, error))
+    return FALSE;
+  for (guint i = 0; i < jobs->len; i++)
+    inf_dbus_jobs1_emit_job_removed (op->context, ((InfJob *)jobs->pdata[i])->id_text);
+  return TRUE;
+}
+
 static void
 handle_remove (InfOp *op, const char *text, GError **error)
 {
-  g_autoptr (InfJob) job = inf_ops_find_job (op->node, text, error);
+  g_autoptr (GPtrArray) jobs = inf_record_list_new ();
+  InfJob *job = inf_ops_find_job (op->node, text, error);
 
-  if (!job || !inf_job_queue_remove (inf_node_get_jobs (op->node), job, error))
+  if (!job)
     return;
-  inf_dbus_jobs1_emit_job_removed (op->context, job->id_text);
-  inf_op_return (op, NULL, NULL);
+  g_ptr_array_add (jobs, job);
+  if (remove_jobs (op, jobs, error))
+    inf_op_return (op, NULL, NULL);
+}
+
+static void
+handle_remove_many (InfOp *op, const char *const *texts, GError **error)
+{
+  g_autoptr (GPtrArray) jobs = inf_record_list_new ();
+  g_autoptr (GHashTable) ids = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+
+  if (!inf_view_require_grid (op->node, error))
+    return;
+  if (g_strv_length ((char **)texts) > INF_JOBS_MAX_REMOVED)
+    {
+      inf_error_set (error, INF_ERROR_TOO_LARGE, "cannot remove more than %d jobs at once",
+                     INF_JOBS_MAX_REMOVED);
+      return;
+    }
+  for (; *texts; texts++)
+    {
+      g_autoptr (GError) problem = NULL;
+      g_autoptr (InfJob) job = inf_ops_find_job (op->node, *texts, &problem);
+
+      if (!job && !inf_error_is_not_found (problem))
+        {
+          g_propagate_error (error, g_steal_pointer (&problem));
+          return;
+        }
+      if (!job || g_hash_table_contains (ids, job->id_text))
+        continue;
+      g_hash_table_add (ids, g_strdup (job->id_text));
+      g_ptr_array_add (jobs, g_steal_pointer (&job));
+    }
+  if (remove_jobs (op, jobs, error))
+    inf_op_return (op, g_variant_new_uint32 (jobs->len), NULL);
 }
 
 static void
@@ -209,6 +254,7 @@ static const InfBusMethod methods[] = {
   { "List", G_CALLBACK (inf_ops_list_jobs), INF_BUS_LARGE_OP },
   { "ListRange", G_CALLBACK (inf_ops_list_job_range), INF_BUS_LARGE_OP },
   { "ListFields", G_CALLBACK (inf_ops_list_job_fields), INF_BUS_LARGE_OP },
+  { "ListSummaries", G_CALLBACK (inf_ops_list_job_summaries), INF_BUS_LARGE_OP },
   { "GetSpec", G_CALLBACK (handle_get_spec) },
   { "Get", G_CALLBACK (inf_ops_get_job) },
   { "GetSummary", G_CALLBACK (inf_ops_summarize_job), INF_BUS_OP },
@@ -226,6 +272,7 @@ static const InfBusMethod methods[] = {
   { "ReadTaskLog", G_CALLBACK (inf_ops_read_task_log) },
   { "CancelTasks", G_CALLBACK (inf_ops_cancel_tasks), INF_BUS_OP },
   { "Remove", G_CALLBACK (handle_remove), INF_BUS_OP },
+  { "RemoveMany", G_CALLBACK (handle_remove_many), INF_BUS_OP },
   { NULL },
 };
 

@@ -856,13 +856,33 @@ inf_ops_cancel_tasks (InfOp *op, const char *text, const char *indices, GError *
 /* Jobs are listed in pages, because 1000 at once would block the main loop for too long. */
 typedef struct
 {
-  gboolean has_total; /* whether the result starts with @total */
-  InfRecordType type; /* the fields to return */
+  gboolean has_total;     /* whether the result starts with @total */
+  InfRecordType type;     /* the fields to return */
+  gboolean has_summaries; /* instead of dictionaries of those fields */
   guint total;
   InfJobRows *rows; /* the selected jobs; NULL if the node is not connected */
   guint next;
   GVariantBuilder *builder;
 } Listing;
+
+static void
+add_row (InfNode *node, Listing *listing, guint index)
+{
+  InfJobQueue *jobs = inf_node_get_jobs (node);
+
+  if (listing->has_summaries)
+    {
+      g_autoptr (GBytes) summary = inf_view_summarize_job (jobs, listing->rows, index);
+
+      if (summary)
+        g_variant_builder_add_value (listing->builder, inf_wire_variant_from_bytes (summary));
+      return;
+    }
+  g_autoptr (InfJob) job = inf_job_queue_read (jobs, listing->rows, index);
+  if (job)
+    g_variant_builder_add_value (listing->builder,
+                                 inf_view_describe_job_in_part (node, job, &listing->type));
+}
 
 static gboolean
 describe_page (gpointer user_data)
@@ -881,16 +901,11 @@ describe_page (gpointer user_data)
       return G_SOURCE_REMOVE;
     }
   for (; listing->next < end; listing->next++)
-    {
-      g_autoptr (InfJob) job = inf_job_queue_read (jobs, listing->rows, listing->next);
-      if (job)
-        g_variant_builder_add_value (listing->builder,
-                                     inf_view_describe_job_in_part (op->node, job, &listing->type));
-    }
+    add_row (op->node, listing, listing->next);
   if (listing->next < n_rows)
     return G_SOURCE_CONTINUE;
   GVariant *list = g_variant_builder_end (listing->builder);
-  inf_op_return (op, listing->has_total ? g_variant_new ("(u@aa{sv})", listing->total, list) : list,
+  inf_op_return (op, listing->has_total ? g_variant_new ("(u*)", listing->total, list) : list,
                  NULL);
   return G_SOURCE_REMOVE;
 }
@@ -924,7 +939,8 @@ list_jobs (InfOp *op, const char *filter, guint offset, guint limit, Listing for
         return;
     }
   inf_op_own (op, listing->rows, (GDestroyNotify)inf_job_rows_free);
-  listing->builder = inf_op_own (op, g_variant_builder_new (G_VARIANT_TYPE ("aa{sv}")),
+  const char *signature = form.has_summaries ? "aay" : "aa{sv}";
+  listing->builder = inf_op_own (op, g_variant_builder_new (G_VARIANT_TYPE (signature)),
                                  (GDestroyNotify)g_variant_builder_unref);
   inf_op_add_timeout (op, 0, describe_page);
 }
@@ -939,6 +955,13 @@ void
 inf_ops_list_job_range (InfOp *op, const char *filter, guint offset, guint limit, GError **error)
 {
   list_jobs (op, filter, offset, limit, (Listing){ TRUE, inf_job_view_type }, error);
+}
+
+void
+inf_ops_list_job_summaries (InfOp *op, const char *filter, guint offset, guint limit,
+                            GError **error)
+{
+  list_jobs (op, filter, offset, limit, (Listing){ TRUE, .has_summaries = TRUE }, error);
 }
 
 /* Most of the time for a long list goes into sending each key, so defaults are left out too. */

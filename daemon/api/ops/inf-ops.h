@@ -86,6 +86,8 @@ InfJob *inf_ops_find_job (InfNode *node, const char *text, GError **error);
 GVariant *inf_ops_get_job (InfNode *node, const char *text, GError **error);
 void inf_ops_summarize_job (InfOp *op, const char *text, GError **error);
 void inf_ops_list_jobs (InfOp *op, const char *filter, GError **error);
+void inf_ops_list_job_summaries (InfOp *op, const char *filter, guint offset, guint limit,
+                                 GError **error);
 void inf_ops_list_job_fields (InfOp *op, const char *filter, guint offset, guint limit,
                               const char *const *keys, GError **error);
 void inf_ops_list_job_range (InfOp *op, const char *filter, guint offset, guint limit,

@@ -1,6 +1,7 @@
 #include "daemon/api/views/inf-views.h"
 
 #include "common/inf-credits.h"
+#include "common/record/inf-message.h"
 #include "grid/submit/inputs/inf-held-spec.h"
 #include "grid/submit/job/inf-job-status.h"
 #include "grid/submit/result/inf-job-delivery.h"
@@ -204,66 +205,6 @@ count_slots (const GPtrArray *usage)
   return n_slots;
 }
 
-/* The fields that complete_view() sets. A list of jobs usually needs no others, which take most of
- * the time. */
-static const char *const basic_keys[]
-    = { "id",       "name",          "state",    "condition",     "reason",
-        "cause",    "restart-cause", "progress", "progress-text", "blocked",
-        "hosts",    "elapsed-us",    "array",    "workflow",      "finished-unix",
-        "delivery", "awaits-answer", NULL };
-
-static gboolean
-has_only_basic_keys (const InfRecordType *type)
-{
-  for (guint i = 0; i < type->n_fields; i++)
-    if (!g_strv_contains (basic_keys, type->fields[i].name))
-      return FALSE;
-  return TRUE;
-}
-
-static InfDelivery
-get_delivery_state (InfJob *job)
-{
-  if (inf_job_is_delivery_incomplete (job))
-    return INF_DELIVERY_INCOMPLETE;
-  if (job->delivery.withheld[0] || job->delivery.n_offered > 0)
-    return INF_DELIVERY_WITHHELD;
-  return INF_DELIVERY_COMPLETE;
-}
-
-/* Adds the basic fields to @view, and encodes it. @view cannot be used afterwards. */
-static GVariant *
-complete_view (InfJobView *view, const InfRecordType *type, InfJob *job, const InfJobStatus *status,
-               InfJobState state)
-{
-  g_autofree char **hosts = g_new0 (char *, status->hosts->len + 1);
-  g_autoptr (InfCause) task_error = inf_cause_copy_for_view (job->tasks.counts.error);
-
-  for (guint i = 0; i < status->hosts->len; i++)
-    hosts[i] = ((InfJobHost *)status->hosts->pdata[i])->name;
-  view->id = job->id_text;
-  view->name = job->name;
-  view->state = state;
-  view->condition = status->condition;
-  view->reason = status->reason;
-  view->cause = status->cause;
-  view->restart_cause = status->restart;
-  view->progress = status->program.progress;
-  view->progress_text = status->progress_text;
-  view->is_blocked = status->is_blocked;
-  view->hosts = hosts;
-  view->elapsed_us = status->elapsed_us;
-  view->array = job->tasks.counts;
-  view->array.error = task_error;
-  view->is_array = inf_job_is_array (job);
-  view->workflow = status->program.workflow;
-  view->is_workflow = job->spec->is_workflow;
-  view->finished_unix = job->ended_unix_us;
-  view->delivery = get_delivery_state (job);
-  view->awaits_answer = inf_job_awaits_answer (job);
-  return inf_record_to_variant (type, view);
-}
-
 static GVariant *
 describe_job (InfNode *node, InfJob *job, const InfRecordType *type, GPtrArray *notice_lists)
 {
@@ -275,9 +216,6 @@ describe_job (InfNode *node, InfJob *job, const InfRecordType *type, GPtrArray *
 
   inf_job_status_init (&status, job, g_get_real_time ());
   InfJobState state = get_reported_state (jobs, job);
-  if (has_only_basic_keys (type))
-    return complete_view (&(InfJobView){ 0 }, type, job, &status, state);
-
   gboolean failed = state == INF_JOB_FAILED || state == INF_JOB_CANCELLED;
   /* Only a finished job can have a result, so skip the file system check for others. */
   g_autofree char *result = inf_job_is_finished (job) ? result_dir (node, job) : NULL;
@@ -348,6 +286,7 @@ describe_job (InfNode *node, InfJob *job, const InfRecordType *type, GPtrArray *
     .prepaid_us = get_prepaid_us (node, job),
     .software = software ? *software : (InfSoftwareView){ 0 },
     .has_software = software != NULL,
+    .is_workflow = spec->is_workflow,
     .steps = steps,
     .submitted_unix = job->submitted_unix_us,
     .started_unix = status.state_times[INF_JOB_RUNNING].began_unix_us,
@@ -396,8 +335,34 @@ describe_job (InfNode *node, InfJob *job, const InfRecordType *type, GPtrArray *
     .peak_memory_bytes = status.resources.peak_memory_bytes,
     .memory_limit_bytes = status.resources.memory_limit_bytes,
   };
+  g_autoptr (InfCause) task_error = inf_cause_copy_for_view (job->tasks.counts.error);
 
-  return complete_view (&view, type, job, &status, state);
+  inf_job_status_summarize (&status, job, &view);
+  view.state = state;
+  view.array.error = task_error;
+  return inf_record_to_variant (type, &view);
+}
+
+/* Returns: (transfer full) (nullable): a message of #inf_job_summary_type for the job in row
+ *   @index, or %NULL if the row is corrupt */
+GBytes *
+inf_view_summarize_job (InfJobQueue *jobs, const InfJobRows *rows, guint index)
+{
+  gboolean is_active = inf_job_queue_lookup_row (jobs, rows, index) != NULL;
+  g_autoptr (InfJobView) stored = is_active ? NULL : inf_job_rows_read_summary (rows, index);
+
+  if (stored)
+    return inf_message_encode (&inf_job_summary_type, stored);
+  g_autoptr (InfJob) job = inf_job_queue_read (jobs, rows, index);
+  if (!job)
+    return NULL;
+  g_auto (InfJobStatus) status = { 0 };
+  InfJobView view = { 0 };
+
+  inf_job_status_init (&status, job, g_get_real_time ());
+  inf_job_status_summarize (&status, job, &view);
+  view.state = get_reported_state (jobs, job);
+  return inf_message_encode (&inf_job_summary_type, &view);
 }
 
 GVariant *

@@ -31,6 +31,7 @@ char *inf_view_get_peer_name (InfNode *node, const InfPeerId *id);
 
 GVariant *inf_view_describe_job (InfNode *node, InfJob *job);
 GVariant *inf_view_describe_job_in_part (InfNode *node, InfJob *job, const InfRecordType *type);
+GBytes *inf_view_summarize_job (InfJobQueue *jobs, const InfJobRows *rows, guint index);
 GVariant *inf_view_describe_job_in_full (InfNode *node, InfJob *job);
 char **inf_view_list_missed_software (const InfJob *job);
 GPtrArray *inf_view_list_notices (InfNode *node, const InfJob *job, const InfJobStatus *status,

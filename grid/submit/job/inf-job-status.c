@@ -333,9 +333,49 @@ inf_job_status_init (InfJobStatus *self, const InfJob *job, gint64 unix_us)
   self->elapsed_us = job->earlier_us + get_attempt_us (self, job);
 }
 
+static InfDelivery
+get_delivery_state (const InfJob *job)
+{
+  if (inf_job_is_delivery_incomplete (job))
+    return INF_DELIVERY_INCOMPLETE;
+  if (job->delivery.withheld[0] || job->delivery.n_offered > 0)
+    return INF_DELIVERY_WITHHELD;
+  return INF_DELIVERY_COMPLETE;
+}
+
+/* Sets the members of @view that #inf_job_summary_type has. They borrow from @self and @job. */
+void
+inf_job_status_summarize (InfJobStatus *self, const InfJob *job, InfJobView *view)
+{
+  self->host_names = g_renew (char *, self->host_names, self->hosts->len + 1);
+  for (guint i = 0; i < self->hosts->len; i++)
+    self->host_names[i] = ((InfJobHost *)self->hosts->pdata[i])->name;
+  self->host_names[self->hosts->len] = NULL;
+
+  view->id = job->id_text;
+  view->name = job->name;
+  view->state = self->state;
+  view->condition = self->condition;
+  view->reason = self->reason;
+  view->cause = self->cause;
+  view->restart_cause = self->restart;
+  view->progress = self->program.progress;
+  view->progress_text = self->progress_text;
+  view->is_blocked = self->is_blocked;
+  view->hosts = self->host_names;
+  view->elapsed_us = self->elapsed_us;
+  view->finished_unix = job->ended_unix_us;
+  view->is_array = inf_job_is_array (job);
+  view->array = job->tasks.counts;
+  view->workflow = job->spec->is_workflow ? self->program.workflow : (InfStepCounts){ 0 };
+  view->delivery = get_delivery_state (job);
+  view->awaits_answer = inf_job_awaits_answer (job);
+}
+
 void
 inf_job_status_clear (InfJobStatus *self)
 {
+  g_free (self->host_names);
   g_free (self->reason);
   g_free (self->own_text);
   g_clear_pointer (&self->notices, g_ptr_array_unref);

@@ -33,6 +33,7 @@ typedef struct
   char *own_text; /* private; @progress_text may point to it */
 
   GPtrArray *hosts;
+  char **host_names;      /* private; borrows from @hosts */
   guint64 price_ucredits; /* of all hosts, per second */
   InfResourceUse resources;
 
@@ -47,6 +48,7 @@ typedef struct
 } InfJobStatus;
 
 void inf_job_status_init (InfJobStatus *self, const InfJob *job, gint64 unix_us);
+void inf_job_status_summarize (InfJobStatus *self, const InfJob *job, InfJobView *view);
 void inf_job_status_clear (InfJobStatus *self);
 
 InfCause *inf_job_describe_suspension (const InfJob *job, gint64 unix_us);

@@ -3,6 +3,7 @@
 #include "common/inf-db.h"
 #include "common/inf-error.h"
 #include "common/record/inf-message.h"
+#include "grid/submit/job/inf-job-status.h"
 #include "grid/submit/job/inf-kept-files.h"
 #include "grid/submit/job/inf-sent-files.h"
 #include "libinfinity/spec/inf-job-name.h"
@@ -16,7 +17,7 @@
 #define VALUE_CHUNK_BYTES 65536
 #define SLURM_ID_DIGITS 8
 #define MAX_PREFIX_BYTES 256
-#define COLUMNS "spec, findings, record, name, id, finished"
+#define COLUMNS "spec, findings, record, name, id, finished, summary"
 
 struct _InfJobStore
 {
@@ -35,6 +36,7 @@ struct _InfJobStore
  * if a bill is missing. */
 #define RUNS_TABLE                                                                                 \
   "CREATE TABLE runs (id TEXT PRIMARY KEY NOT NULL, job TEXT NOT NULL, record BLOB);"
+#define SLURM_ID_INDEX "CREATE INDEX jobs_by_slurm_id ON jobs (slurm_id);"
 #define SAMPLES_TABLE "CREATE TABLE samples (job TEXT PRIMARY KEY NOT NULL, files BLOB NOT NULL);"
 /* A result's journal has the sequence of its last change, so no number may be used again. */
 #define CHANGES_TABLE                                                                              \
@@ -50,7 +52,9 @@ static const char tables[]
       /* `save_error` is why the result was not saved. */
       "  save_error TEXT, undelivered INTEGER NOT NULL,"
       "  needs_inputs INTEGER NOT NULL, needs_parts INTEGER NOT NULL,"
-      "  findings BLOB);" JOB_INDEXES RUNS_TABLE INF_SENT_FILES_TABLE
+      /* `summary` saves a list from decoding a finished job. It may be missing. */
+      "  findings BLOB, slurm_id TEXT, summary BLOB);" JOB_INDEXES SLURM_ID_INDEX RUNS_TABLE
+          INF_SENT_FILES_TABLE
       "CREATE TABLE inputs (job TEXT PRIMARY KEY NOT NULL, files BLOB NOT NULL);" SAMPLES_TABLE
       "CREATE TABLE tasks ("
       "  id INTEGER PRIMARY KEY, job TEXT NOT NULL, record BLOB NOT NULL, lines BLOB);"
@@ -61,6 +65,24 @@ static const char tables[]
       "  job TEXT NOT NULL, host BLOB NOT NULL, round INTEGER NOT NULL, outputs BLOB NOT NULL,"
       "  statement BLOB NOT NULL, kind INTEGER NOT NULL, is_copy INTEGER NOT NULL,"
       "  PRIMARY KEY (job, host, round, is_copy));" CHANGES_TABLE INF_KEPT_FILES_TABLES;
+
+static gboolean
+add_slurm_ids (InfDb *db, GError **error)
+{
+  g_auto (InfDbQuery) query = inf_db_query (db, error, "SELECT id FROM jobs");
+  char *column;
+
+  while (inf_db_next (&query, INF_DB_INTO (column)))
+    {
+      g_autofree char *id = column;
+      g_autofree char *slurm_id = inf_job_id_to_slurm (id);
+
+      if (!inf_db_execute (db, error, "UPDATE jobs SET slurm_id = ?2 WHERE id = ?1",
+                           INF_DB_TEXT (id), INF_DB_TEXT (slurm_id)))
+        return FALSE;
+    }
+  return !query.has_failed;
+}
 
 /* Until 0.12.0, a script's --ntasks-per-node was stored only as the slots that it had chosen. */
 static gboolean
@@ -101,7 +123,9 @@ static const InfDbMigration migrations[] = {
     "UPDATE jobs SET findings"
     "  = CAST ('job findings' || substr (spec, length ('stored job spec') + 1) AS BLOB)" },
   { CHANGES_TABLE },
-  { "ALTER TABLE jobs DROP COLUMN reason;" INF_KEPT_FILES_TABLES },
+  { "ALTER TABLE jobs DROP COLUMN reason; ALTER TABLE jobs ADD slurm_id TEXT;"
+    "ALTER TABLE jobs ADD summary BLOB;" SLURM_ID_INDEX INF_KEPT_FILES_TABLES,
+    add_slurm_ids },
   { .convert = add_ranks_per_node },
   { NULL },
 };
@@ -209,28 +233,48 @@ delete_inputs (InfJobStore *store, const char *id, GError **error)
   return inf_db_execute (store->db, error, "DELETE FROM inputs WHERE job = ?1", INF_DB_TEXT (id));
 }
 
+/* Returns: (transfer full) (nullable): the `summary` column, if it cannot become outdated */
+static GBytes *
+encode_summary (const InfJob *job)
+{
+  g_auto (InfJobStatus) status = { 0 };
+  InfJobView view = { 0 };
+
+  if (!inf_job_is_finished (job) || job->blocked_reason)
+    return NULL;
+  inf_job_status_init (&status, job, job->ended_unix_us);
+  inf_job_status_summarize (&status, job, &view);
+  /* inf_job_rows_read_summary() restores these. */
+  view.id = NULL;
+  view.name = NULL;
+  view.reason = NULL;
+  return inf_message_encode (&inf_job_summary_type, &view);
+}
+
 static gboolean
 write_job (InfJobStore *store, const InfJob *job, GError **error)
 {
   g_autoptr (GBytes) spec = inf_message_encode (&inf_job_spec_stored_type, job->spec);
   g_autoptr (GBytes) findings = inf_message_encode (&inf_job_findings_type, job->findings);
   g_autoptr (GBytes) record = inf_message_encode (&inf_job_type, job);
+  g_autoptr (GBytes) summary = encode_summary (job);
+  g_autofree char *slurm_id = inf_job_id_to_slurm (job->id_text);
   gboolean is_undelivered = inf_job_has_undelivered_outputs (job);
 
   return inf_db_execute (
              store->db, error,
              "INSERT INTO jobs "
-             "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13) "
+             "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14, ?15) "
              "ON CONFLICT (id) DO UPDATE SET state = ?3, finished = ?4, spent_ucredits = ?6, "
              "spec = ?7, record = ?8, save_error = ?9, undelivered = ?10, needs_inputs = ?11, "
-             "needs_parts = ?12, findings = ?13",
+             "needs_parts = ?12, findings = ?13, summary = ?15",
              INF_DB_TEXT (job->id_text), INF_DB_TEXT (job->name),
              INF_DB_TEXT (inf_job_state_to_text (inf_job_get_state (job))),
              INF_DB_INT (inf_job_is_finished (job)), INF_DB_INT (job->submitted_unix_us),
              INF_DB_INT ((gint64)inf_job_get_spent_ucredits (job)), INF_DB_BYTES (spec),
              INF_DB_BYTES (record), INF_DB_TEXT (job->save_error), INF_DB_INT (is_undelivered),
              INF_DB_INT (inf_job_needs_inputs (job)), INF_DB_INT (inf_job_needs_outputs (job)),
-             INF_DB_BYTES (findings))
+             INF_DB_BYTES (findings), INF_DB_TEXT (slurm_id), INF_DB_BYTES (summary))
          && (inf_job_needs_inputs (job) || delete_inputs (store, job->id_text, error))
          && (inf_job_needs_outputs (job) || delete_outputs (store, job->id_text, error));
 }
@@ -303,9 +347,10 @@ inf_job_store_put (InfJobStore *store, InfJob *job, GError **error)
 
 typedef struct
 {
-  GBytes *spec; /* NULL if the column is empty, like the next two */
+  GBytes *spec; /* NULL if the column is empty, like the next three */
   GBytes *findings;
   GBytes *record;
+  GBytes *summary;
   char *name;
   char *id;
   gboolean is_finished;
@@ -320,6 +365,7 @@ row_free (gpointer data)
   g_clear_pointer (&row->spec, g_bytes_unref);
   g_clear_pointer (&row->findings, g_bytes_unref);
   g_clear_pointer (&row->record, g_bytes_unref);
+  g_clear_pointer (&row->summary, g_bytes_unref);
   g_clear_pointer (&row->runs, g_ptr_array_unref);
   g_free (row->name);
   g_free (row->id);
@@ -394,6 +440,32 @@ inf_job_rows_read (const InfJobRows *rows, guint index)
   return job;
 }
 
+/* Returns: (transfer full) (nullable): the job as an #inf_job_summary_type, if that is stored. This
+ *   is many times faster than inf_job_rows_read() */
+InfJobView *
+inf_job_rows_read_summary (const InfJobRows *rows, guint index)
+{
+  const Row *row = ((GPtrArray *)rows)->pdata[index];
+  InfJobView *view
+      = row->summary ? inf_message_decode (&inf_job_summary_type, row->summary, NULL) : NULL;
+
+  if (!view)
+    return NULL;
+  inf_set_string ((char **)&view->id, g_strdup (row->id));
+  inf_set_string ((char **)&view->name, g_strdup (row->name));
+  if (view->cause)
+    inf_set_string ((char **)&view->reason, inf_job_explain_cause (view->cause));
+  return view;
+}
+
+const char *
+inf_job_rows_get_id (const InfJobRows *rows, guint index)
+{
+  const Row *row = ((GPtrArray *)rows)->pdata[index];
+
+  return row->id;
+}
+
 guint
 inf_job_rows_get_n (const InfJobRows *rows)
 {
@@ -430,7 +502,7 @@ read_rows (InfJobStore *store, InfDbQuery *query, GError **error)
 
   while (inf_db_next (query, INF_DB_INTO (row.spec), INF_DB_INTO (row.findings),
                       INF_DB_INTO (row.record), INF_DB_INTO (row.name), INF_DB_INTO (row.id),
-                      INF_DB_INTO (row.is_finished)))
+                      INF_DB_INTO (row.is_finished), INF_DB_INTO (row.summary)))
     g_ptr_array_add (rows, g_memdup2 (&row, sizeof row));
   if (query->has_failed)
     return NULL;
@@ -481,20 +553,17 @@ find_slurm_id (InfJobStore *store, const char *text)
 {
   if (strlen (text) != SLURM_ID_DIGITS || strspn (text, "0123456789") != SLURM_ID_DIGITS)
     return NULL;
-  g_auto (InfDbQuery) query
-      = inf_db_query (store->db, NULL, "SELECT id FROM jobs ORDER BY submitted_unix_us DESC");
-  for (char *id; inf_db_next (&query, INF_DB_INTO (id)); g_free (id))
-    {
-      g_autofree char *slurm_id = inf_job_id_to_slurm (id);
+  g_auto (InfDbQuery) query = inf_db_query (
+      store->db, NULL, "SELECT id FROM jobs WHERE slurm_id = ?1 ORDER BY +submitted_unix_us DESC",
+      INF_DB_TEXT (text));
+  char *id = NULL;
 
-      if (g_str_equal (slurm_id, text))
-        return id;
-    }
-  return NULL;
+  inf_db_next (&query, INF_DB_INTO (id));
+  return id;
 }
 
 /* Returns: (transfer full) (nullable): the job with that name or id, or else up to five whose name
- *   or id starts with @text. Only the second search has to read all rows */
+ *   or id starts with @text */
 static GPtrArray *
 find_jobs (InfJobStore *store, const char *text, GError **error)
 {
@@ -507,11 +576,14 @@ find_jobs (InfJobStore *store, const char *text, GError **error)
 
   if (!jobs || jobs->len > 0)
     return g_steal_pointer (&jobs);
+  /* These ranges use the indexes. No UTF-8 text has the byte 0xff. */
   g_auto (InfDbQuery) prefix
       = inf_db_query (store->db, error,
-                      "SELECT " COLUMNS " FROM jobs WHERE substr (name, 1, length (?1)) = ?1 "
-                      "OR length (?1) >= 4 AND substr (id, 1, length (?1)) = lower (?1) "
-                      "ORDER BY submitted_unix_us DESC LIMIT 5",
+                      "SELECT " COLUMNS " FROM jobs WHERE rowid IN ("
+                      "  SELECT rowid FROM jobs WHERE name >= ?1 AND name < ?1 || x'ff' UNION ALL"
+                      "  SELECT rowid FROM jobs WHERE length (?1) >= 4"
+                      "    AND id >= lower (?1) AND id < lower (?1) || x'ff') "
+                      "ORDER BY +submitted_unix_us DESC LIMIT 5",
                       INF_DB_TEXT (text));
   return read_jobs (store, &prefix, error);
 }
@@ -652,14 +724,8 @@ inf_job_store_select_named (InfJobStore *store, const GPtrArray *names, guint of
   return g_steal_pointer (&rows);
 }
 
-/**
- * inf_job_store_remove:
- * @error: #INF_ERROR_INVALID if @job is not finished; #INF_ERROR_FAILED
- *
- * Returns: whether the job was removed
- */
-gboolean
-inf_job_store_remove (InfJobStore *store, InfJob *job, GError **error)
+static gboolean
+delete_job (InfJobStore *store, const InfJob *job, GError **error)
 {
   if (!inf_job_is_finished (job))
     return inf_error_set (error, INF_ERROR_INVALID, "job %s has not finished; cancel it first",
@@ -670,6 +736,22 @@ inf_job_store_remove (InfJobStore *store, InfJob *job, GError **error)
          && inf_kept_files_remove (store->db, job->id_text, error)
          && delete_outputs (store, job->id_text, error)
          && inf_job_store_remove_tasks (store, job, error);
+}
+
+/**
+ * inf_job_store_remove:
+ * @error: #INF_ERROR_INVALID if a job is not finished; #INF_ERROR_FAILED
+ *
+ * Removes all of @jobs, or none.
+ */
+gboolean
+inf_job_store_remove (InfJobStore *store, InfJob **jobs, guint n_jobs, GError **error)
+{
+  gboolean is_deleted = inf_db_begin (store->db, error);
+
+  for (guint i = 0; is_deleted && i < n_jobs; i++)
+    is_deleted = delete_job (store, jobs[i], error);
+  return inf_db_end (store->db, is_deleted, error);
 }
 
 /* Inserts or updates @run, unless it has left the runs of @job. The run of a plain job also changes

@@ -3,6 +3,7 @@
 #include "common/inf-db.h"
 #include "grid/submit/job/inf-retry-policy.h"
 #include "libinfinity/spec/inf-file-list.h"
+#include "libinfinity/views/inf-job-view.h"
 #include "results/inf-change.h"
 
 #include <glib.h>
@@ -113,7 +114,7 @@ InfJobRows *inf_job_store_select_matching (InfJobStore *store, const char *patte
 GPtrArray *inf_job_store_match_names (InfJobStore *store, const char *pattern, GError **error);
 InfJobRows *inf_job_store_select_named (InfJobStore *store, const GPtrArray *names, guint offset,
                                         guint limit, GError **error);
-gboolean inf_job_store_remove (InfJobStore *store, InfJob *job, GError **error);
+gboolean inf_job_store_remove (InfJobStore *store, InfJob **jobs, guint n_jobs, GError **error);
 gboolean inf_job_store_put_inputs (InfJobStore *store, const char *job_id, GBytes *files,
                                    GError **error);
 GBytes *inf_job_store_get_inputs (InfJobStore *store, const char *job_id, GError **error);
@@ -149,6 +150,8 @@ gboolean inf_job_store_put_run (InfJobStore *store, InfJob *job, InfRun *run, GE
 char *inf_job_store_dup_payer_id (InfJobStore *store, const char *job_id);
 
 guint inf_job_rows_get_n (const InfJobRows *rows);
+const char *inf_job_rows_get_id (const InfJobRows *rows, guint index);
+InfJobView *inf_job_rows_read_summary (const InfJobRows *rows, guint index);
 InfJob *inf_job_rows_read (const InfJobRows *rows, guint index);
 void inf_job_rows_free (InfJobRows *rows);
 

@@ -148,6 +148,7 @@ inf_kept_files_load (InfDb *db, InfKeptFile *file)
     file->content = g_bytes_new (NULL, 0);
 }
 
+/* Call this in a transaction. */
 bool
 inf_kept_files_remove (InfDb *db, const char *job_id, GError **error)
 {
@@ -155,10 +156,6 @@ inf_kept_files_remove (InfDb *db, const char *job_id, GError **error)
 
   if (!version)
     return true;
-  if (!inf_db_begin (db, error))
-    return false;
-  bool is_removed
-      = inf_db_execute (db, error, "DELETE FROM code WHERE job = ?1", INF_DB_TEXT (job_id))
-        && remove_if_unused (db, version, error);
-  return inf_db_end (db, is_removed, error);
+  return inf_db_execute (db, error, "DELETE FROM code WHERE job = ?1", INF_DB_TEXT (job_id))
+         && remove_if_unused (db, version, error);
 }

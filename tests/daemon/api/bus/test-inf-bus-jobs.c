@@ -1,4 +1,5 @@
 #include "common/inf-error.h"
+#include "common/record/inf-message.h"
 #include "daemon/api/ops/inf-ops.h"
 #include "libinfinity/spec/inf-job-spec.h"
 #include "libinfinity/views/inf-plan-view.h"
@@ -82,33 +83,53 @@ test_lists_ranges (NodeFixture *fixture, gconstpointer data)
                           INF_ERROR_INVALID);
 }
 
-/* A short list of keys takes a faster path, which must set the same values. */
+/* A finished job's summary is stored, and that of an active one is not. */
 static void
-test_lists_each_field_alone (NodeFixture *fixture, gconstpointer data)
+test_summaries_match_the_views (NodeFixture *fixture, gconstpointer data)
 {
-  g_autofree char *id = submit (fixture, "sum");
+  g_autofree char *cancelled = submit (fixture, "cancelled");
+  g_autofree char *queued = submit (fixture, "queued");
 
-  node_fixture_must (fixture, "Jobs1.Cancel", g_variant_new ("(s)", id));
-  for (guint i = 0; i < inf_job_view_type.n_fields; i++)
+  node_fixture_must (fixture, "Jobs1.Cancel", g_variant_new ("(s)", cancelled));
+  g_autoptr (GVariant) reply
+      = node_fixture_call (fixture, "Jobs1.ListSummaries", g_variant_new ("(suu)", "", 0, 9));
+  g_autoptr (GVariant) summaries = g_variant_get_child_value (reply, 1);
+  g_assert_cmpuint (g_variant_n_children (summaries), ==, 2);
+  for (guint i = 0; i < 2; i++)
     {
-      const char *key = inf_job_view_type.fields[i].name;
-      const char *const keys[][3] = { { key }, { key, "command" } };
-      GVariant *values[2];
+      g_autoptr (GVariant) summary = g_variant_get_child_value (summaries, i);
+      g_autoptr (GBytes) found = g_variant_get_data_as_bytes (summary);
+      g_autoptr (GVariant) full
+          = node_fixture_call (fixture, "Jobs1.Get", g_variant_new ("(s)", i ? cancelled : queued));
+      g_autoptr (GVariant) dictionary = g_variant_get_child_value (full, 0);
+      g_autoptr (InfJobView) job = inf_record_from_variant (&inf_job_view_type, dictionary, NULL);
+      g_autoptr (GBytes) expected = inf_message_encode (&inf_job_summary_type, job);
 
-      for (guint k = 0; k < 2; k++)
-        {
-          g_autoptr (GVariant) reply = node_fixture_call (
-              fixture, "Jobs1.ListFields", g_variant_new ("(suu^as)", "", 0, 1, keys[k]));
-          g_autoptr (GVariant) jobs = g_variant_get_child_value (reply, 1);
-          g_autoptr (GVariant) job = g_variant_get_child_value (jobs, 0);
-
-          values[k] = g_variant_lookup_value (job, key, NULL)
-                          ?: g_variant_ref_sink (g_variant_new_string ("omitted"));
-        }
-      g_assert_cmpvariant (values[0], values[1]);
-      g_variant_unref (values[0]);
-      g_variant_unref (values[1]);
+      g_assert_cmpstr (job->reason, !=, "");
+      g_assert_true (g_bytes_equal (found, expected));
     }
+}
+
+static void
+test_removes_many_or_none (NodeFixture *fixture, gconstpointer data)
+{
+  const char *const with_active[] = { "a-1", "c-1", NULL };
+  const char *const finished[] = { "a-1", "missing", "a", "b-1", NULL };
+  guint n_removed;
+
+  g_free (submit (fixture, "a"));
+  g_free (submit (fixture, "b"));
+  g_free (submit (fixture, "c"));
+  node_fixture_must (fixture, "Jobs1.Cancel", g_variant_new ("(s)", "a-1"));
+  node_fixture_must (fixture, "Jobs1.Cancel", g_variant_new ("(s)", "b-1"));
+  node_fixture_must_fail (fixture, "Jobs1.RemoveMany", g_variant_new ("(^as)", with_active),
+                          INF_ERROR_INVALID);
+  assert_listed (fixture, "", 0, 9, "c-1 b-1 a-1 of 3");
+  g_autoptr (GVariant) reply
+      = node_fixture_call (fixture, "Jobs1.RemoveMany", g_variant_new ("(^as)", finished));
+  g_variant_get (reply, "(u)", &n_removed);
+  g_assert_cmpuint (n_removed, ==, 2);
+  assert_listed (fixture, "", 0, 9, "c-1 of 1");
 }
 
 static void
@@ -341,7 +362,8 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   ADD ("lists-ranges", test_lists_ranges);
-  ADD ("lists-each-field-alone", test_lists_each_field_alone);
+  ADD ("summaries-match-the-views", test_summaries_match_the_views);
+  ADD ("removes-many-or-none", test_removes_many_or_none);
   ADD ("listing-fails-after-disconnect", test_listing_fails_after_disconnect);
   ADD ("a-spec-can-be-submitted-again", test_a_spec_can_be_submitted_again);
   ADD ("a-spec-with-stdin-is-not-submitted-again", test_a_spec_with_stdin_is_not_submitted_again);

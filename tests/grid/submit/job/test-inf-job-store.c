@@ -143,6 +143,11 @@ test_finds_by_prefix (Fixture *f, gconstpointer data)
   assert_found (f, "taskadd-1", "taskadd-1");
   assert_found (f, "oth", "other");
   assert_found (f, short_id, "other");
+  g_autofree char *slurm_id = inf_job_id_to_slurm (job->id_text);
+  assert_found (f, slurm_id, "other");
+  assert_not_found (f, "99999999", INF_ERROR_NOT_FOUND, "no such job '99999999'");
+  put_new (f, 4, "zé-1", FALSE);
+  assert_found (f, "z", "zé-1");
   short_id[3] = '\0';
   g_autofree char *name = g_strconcat (short_id, "-1", NULL);
   put_new (f, 3, name, FALSE);
@@ -243,7 +248,7 @@ test_never_reuses_a_name (Fixture *f, gconstpointer data)
   assert_next_name (f, "taskadd", "taskadd-3");
   assert_next_name (f, "other", "other-1");
   g_autoptr (InfJob) job = inf_job_store_get (f->store, "taskadd-1", NULL);
-  g_assert_true (inf_job_store_remove (f->store, job, &error));
+  g_assert_true (inf_job_store_remove (f->store, &job, 1, &error));
   assert_not_found (f, "taskadd-1", INF_ERROR_NOT_FOUND, "no such job 'taskadd-1'");
   assert_next_name (f, "taskadd", "taskadd-4");
 }
@@ -310,7 +315,7 @@ test_removes_parts_with_the_job (Fixture *f, gconstpointer data)
   put (f, job);
   g_assert_true (inf_job_store_put_part (f->store, &part, NULL));
   g_assert_true (inf_job_store_put_inputs (f->store, id, list, NULL));
-  g_assert_true (inf_job_store_remove (f->store, job, NULL));
+  g_assert_true (inf_job_store_remove (f->store, &job, 1, NULL));
   g_assert_cmpuint (count_parts (f, job), ==, 0);
   g_assert_null (inf_job_store_get_inputs (f->store, id, NULL));
 }
@@ -334,7 +339,7 @@ test_does_not_remove_active_job (Fixture *f, gconstpointer data)
   g_autoptr (GError) error = NULL;
 
   put (f, job);
-  g_assert_false (inf_job_store_remove (f->store, job, &error));
+  g_assert_false (inf_job_store_remove (f->store, &job, 1, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
   assert_found (f, "a", "a");
 }
@@ -393,6 +398,31 @@ test_stores_the_cause (Fixture *f, gconstpointer data)
   g_autoptr (GVariant) cause = g_variant_ref_sink (inf_cause_to_variant (again->cause));
   text = g_variant_print (cause, FALSE);
   g_assert_cmpstr (text, ==, "{'code': <'cancelled'>, 'host': <''>, 'detail': <''>}");
+}
+
+/* Returns: (transfer full) (nullable): that of the newest job */
+static InfJobView *
+read_summary (Fixture *f)
+{
+  g_autoptr (InfJobRows) rows = inf_job_store_select (f->store, "", 0, 1, NULL, NULL);
+
+  return inf_job_rows_read_summary (rows, 0);
+}
+
+static void
+test_summarizes_only_finished_jobs (Fixture *f, gconstpointer data)
+{
+  g_autoptr (InfJob) job = new_job (1, "a");
+
+  send (job, INF_JOB_EVENT_CANCEL_REQUESTED);
+  put (f, job);
+  g_autoptr (InfJobView) summary = read_summary (f);
+  g_assert_cmpstr (summary->name, ==, "a");
+  g_assert_cmpint (summary->state, ==, INF_JOB_CANCELLED);
+
+  job->stage = INF_JOB_STAGE_WAITING;
+  put (f, job);
+  g_assert_null (read_summary (f));
 }
 
 static void
@@ -577,6 +607,10 @@ test_reads_released_jobs (Fixture *f, gconstpointer data)
   assert_old_job (f, &(OldJob){ "single-1", INF_JOB_STAGE_ENDED, "done", "elm ", 11000, 0 });
   assert_old_job (f, &(OldJob){ "sweep-1", INF_JOB_STAGE_ENDED, "done", "elm ", 41500, 0 });
   assert_old_job (f, &(OldJob){ "queued-1", INF_JOB_STAGE_WAITING, "queued", "", 0, -1 });
+
+  g_autoptr (InfJob) job = inf_job_store_get (f->store, "sweep-1", NULL);
+  g_autofree char *slurm_id = inf_job_id_to_slurm (job->id_text);
+  assert_found (f, slurm_id, "sweep-1");
 }
 
 /* Returns: (transfer full): the fields of @message, which follow its name and their type */
@@ -672,6 +706,7 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
   ADD ("/job-store/reopen", test_job_survives_reopening);
   ADD ("/job-store/stores-the-cause", test_stores_the_cause);
+  ADD ("/job-store/summaries", test_summarizes_only_finished_jobs);
   ADD ("/job-store/finds-by-prefix", test_finds_by_prefix);
   ADD ("/job-store/lists", test_lists_newest_first_and_by_filter);
   ADD ("/job-store/lists-a-page", test_lists_a_page);
