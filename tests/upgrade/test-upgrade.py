@@ -28,6 +28,7 @@ CONVERTED = {"job record", "job run", "batch", "saved job", "stored job", "saved
 UNRELEASED = {"job state", "run state"}
 # New records, which it records too.
 UNRELEASED |= {"standby note", "reader ticket", "guest", "own standby", "queue copy", "job copy", "kept run", "run list"}
+UNRELEASED |= {"job summary"}
 # The journal of an unfinished array, which ends at the upgrade.
 REMOVED = {"merge"}
 
