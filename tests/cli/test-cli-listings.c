@@ -230,28 +230,20 @@ test_jobs_are_paged (Fixture *fixture, gconstpointer data)
   g_assert_true (inf_fake_node_was_called (fixture->fake, "ListRange “” 4"));
 }
 
-/* A node is not restarted for an upgrade while it has jobs. */
-static void
-test_jobs_of_older_daemon (Fixture *fixture, gconstpointer data)
-{
-  guint signal_id = g_signal_lookup ("handle-list-fields", INF_DBUS_TYPE_JOBS1);
-
-  g_signal_handlers_disconnect_matched (fixture->fake->jobs, G_SIGNAL_MATCH_ID, signal_id, 0, NULL,
-                                        NULL, NULL);
-  test_jobs_are_paged (fixture, data);
-}
-
 static gboolean
-on_remove_missing_job (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, const char *job)
+on_remove_missing_job (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation,
+                       const char *const *ids)
 {
-  g_dbus_method_invocation_return_error (invocation, INF_ERROR, INF_ERROR_NOT_FOUND, "no such job");
+  g_assert_cmpstrv (ids, ((const char *[]){ "a", NULL }));
+  inf_dbus_jobs1_complete_remove_many (jobs, invocation, 0);
   return TRUE;
 }
 
 static void
 test_old_job_is_gone (Fixture *fixture, gconstpointer data)
 {
-  g_signal_connect (fixture->fake->jobs, "handle-remove", G_CALLBACK (on_remove_missing_job), NULL);
+  g_signal_connect (fixture->fake->jobs, "handle-remove-many", G_CALLBACK (on_remove_missing_job),
+                    NULL);
   inf_fake_node_take (&fixture->fake->job_list,
                       g_variant_new_parsed ("[{'id': <'a'>, 'state': <'done'>}]"));
   g_autoptr (InfCliRun) run = inf_cli_run (fixture->dir, "job", "rm", "--older-than", "1d", NULL);
@@ -553,7 +545,6 @@ main (int argc, char **argv)
   ADD ("lease-log", test_lease_log);
   ADD ("jobs-are-paged", test_jobs_are_paged);
   ADD ("jobs", test_jobs);
-  ADD ("jobs-of-older-daemon", test_jobs_of_older_daemon);
   ADD ("old-job-is-gone", test_old_job_is_gone);
   ADD ("tasks-in-pages", test_tasks_in_pages);
   ADD ("job-show", test_job_show);
