@@ -256,11 +256,30 @@ find_mount_device (guint64 mount_id)
   return 0;
 }
 
+/* Returns: (transfer full) (element-type gint64): @root_pid and its descendants. Scans that wait
+ * here together share one reading of /proc, which begins after each of them has arrived. */
+static GArray *
+list_processes (gint64 root_pid)
+{
+  static GMutex lock;
+  static InfProcessTree *tree;
+  static gint64 began_us;
+  gint64 arrived_us = g_get_monotonic_time ();
+  G_GNUC_UNUSED g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&lock);
+
+  if (began_us <= arrived_us)
+    {
+      began_us = g_get_monotonic_time ();
+      inf_process_tree_free (tree);
+      tree = inf_process_tree_read_without_times ("/proc");
+    }
+  return inf_process_tree_list (tree, root_pid);
+}
+
 static void
 count_processes (Scan *scan, gint64 root_pid)
 {
-  g_autoptr (InfProcessTree) tree = inf_process_tree_read_without_times ("/proc");
-  g_autoptr (GArray) pids = inf_process_tree_list (tree, root_pid);
+  g_autoptr (GArray) pids = list_processes (root_pid);
   g_autoptr (GPtrArray) threads = g_ptr_array_new_with_free_func (g_free);
 
   for (guint i = 0; i < pids->len; i++)

@@ -104,6 +104,15 @@ scan_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *
   g_task_return_boolean (task, TRUE);
 }
 
+/* The periodic scans of all leases begin together, so that they share the list of processes. */
+static gint64
+choose_next_scan_us (gint64 began_us, gint64 took_us)
+{
+  gint64 common_us = (began_us / SCAN_INTERVAL_US + 1) * SCAN_INTERVAL_US;
+
+  return MAX (common_us, began_us + SCAN_DUTY_DIVISOR * took_us);
+}
+
 static void
 on_scanned (GObject *source, GAsyncResult *result, gpointer user_data)
 {
@@ -119,8 +128,7 @@ on_scanned (GObject *source, GAsyncResult *result, gpointer user_data)
   if (scan->is_last)
     watched->next_scan_us = G_MAXINT64;
   else if (watched->next_scan_us > 0)
-    watched->next_scan_us
-        = watched->scan_began_us + MAX (SCAN_INTERVAL_US, SCAN_DUTY_DIVISOR * took_us);
+    watched->next_scan_us = choose_next_scan_us (watched->scan_began_us, took_us);
   watched->measured_us = watched->scan_began_us;
   watched->measured_bytes = (gint64)scan->usage.size_bytes;
   inf_host_lease_set_disk_bytes (watched->lease, scan->usage.size_bytes);
