@@ -21,13 +21,23 @@ typedef struct
   GTask *task;
   InfTreeDownload *download;
   guint step;
-  GPtrArray *jobs;         /* of InfJobCopy */
+  GPtrArray *jobs;         /* of Job */
   InfObjectSet *manifests; /* in the order in which they are downloaded */
   guint n_manifests_begun;
   GPtrArray *environments; /* of Environment */
   InfStorePins *pins;
   guint64 software_bytes; /* of the environments that have not begun */
 } Download;
+
+/* What the later steps need of an #InfJobCopy. It is constant and reference-counted. */
+typedef struct
+{
+  InfObject record;
+  InfObject snapshot;
+  InfObject manifest;
+  InfObject unexported;
+  guint64 import_bytes;
+} Job;
 
 /* The files of a manifest that the guest has yet to send. */
 typedef struct
@@ -56,6 +66,8 @@ inf_copy_download_free (InfCopyDownload *results)
   g_ptr_array_unref (self->environments);
   inf_object_set_free (self->manifests);
   g_ptr_array_unref (self->jobs);
+  g_clear_pointer (&self->request.read_jobs, g_hash_table_unref);
+  g_hash_table_unref (results->read_jobs);
   inf_object_set_free (results->files);
   inf_object_set_free (results->jobs);
   inf_record_unref (results->copy);
@@ -101,18 +113,43 @@ read_copy (gpointer data, InfCopy *progress, GError **error)
 }
 
 static void
-add_lists (InfObjectSet *objects, const InfJobCopy *job)
+remember_job (Download *self, Job *job)
 {
-  inf_object_set_add (objects, &job->snapshot);
-  inf_object_set_add (objects, &job->manifest);
-  inf_object_set_add (objects, &job->unexported);
-  for (guint i = 0; i < job->runs->len; i++)
-    {
-      const InfSharedRun *run = job->runs->pdata[i];
+  g_hash_table_replace (self->results.read_jobs, &job->record.id, g_atomic_rc_box_acquire (job));
+}
 
-      inf_object_set_add (objects, &run->inputs);
-      inf_object_set_add (objects, &run->saved);
+/* Also adds the lists of the job's runs. A job without runs is read only once, because most copies
+ * differ from the last one in a few jobs.
+ *
+ * Returns: (transfer full) (nullable) */
+static Job *
+read_job (Download *self, const InfObject *record, GError **error)
+{
+  GHashTable *known = self->request.read_jobs;
+  Job *job = known ? g_hash_table_lookup (known, &record->id) : NULL;
+
+  if (job && inf_object_equal (&job->record, record))
+    {
+      remember_job (self, job);
+      return g_atomic_rc_box_acquire (job);
     }
+  g_autoptr (InfJobCopy) copy
+      = inf_stored_record_get (self->context->store, &inf_job_copy_type, record, error);
+  if (!copy)
+    return NULL;
+  job = g_atomic_rc_box_new (Job);
+  *job = (Job){ *record, copy->snapshot, copy->manifest, copy->unexported,
+                inf_job_copy_count_import_bytes (copy, record) };
+  for (guint i = 0; i < copy->runs->len; i++)
+    {
+      const InfSharedRun *run = copy->runs->pdata[i];
+
+      inf_object_set_add (self->results.jobs, &run->inputs);
+      inf_object_set_add (self->results.jobs, &run->saved);
+    }
+  if (copy->runs->len == 0)
+    remember_job (self, job);
+  return job;
 }
 
 static gboolean
@@ -125,22 +162,17 @@ read_jobs (gpointer data, InfCopy *progress, GError **error)
   for (guint i = 0; i < results->copy->jobs->len; i++)
     {
       const InfObject *object = results->copy->jobs->pdata[i];
-      g_autoptr (InfJobCopy) job
-          = inf_stored_record_get (self->context->store, &inf_job_copy_type, object, error);
+      Job *job = read_job (self, object, error);
 
       if (!job)
         return FALSE;
-      add_lists (results->jobs, job);
-      results->jobs->size_bytes += inf_job_copy_count_import_bytes (job, object);
+      g_ptr_array_add (self->jobs, job);
+      inf_object_set_add (results->jobs, &job->snapshot);
+      inf_object_set_add (results->jobs, &job->manifest);
+      inf_object_set_add (results->jobs, &job->unexported);
+      results->jobs->size_bytes += job->import_bytes;
       if (!check_quota (self, error))
         return FALSE;
-
-      /* The later steps need only these. */
-      InfJobCopy *lists = inf_record_new (&inf_job_copy_type);
-      lists->snapshot = job->snapshot;
-      lists->manifest = job->manifest;
-      lists->unexported = job->unexported;
-      g_ptr_array_add (self->jobs, lists);
     }
   add_objects (self, results->jobs, start);
   return TRUE;
@@ -154,7 +186,7 @@ add_unexported (Download *self, GError **error)
 
   for (guint i = 0; i < self->jobs->len; i++)
     {
-      const InfJobCopy *job = self->jobs->pdata[i];
+      const Job *job = self->jobs->pdata[i];
 
       if (!inf_object_is_known (&job->unexported))
         continue;
@@ -185,7 +217,7 @@ check_hashes (const InfTree *tree, GError **error)
 }
 
 static gboolean
-add_inputs (Download *self, const InfJobCopy *job, GError **error)
+add_inputs (Download *self, const Job *job, GError **error)
 {
   g_autoptr (InfJobSnapshot) snapshot
       = inf_job_copy_load_snapshot (self->context->store, &job->snapshot, error);
@@ -245,7 +277,7 @@ read_snapshots (gpointer data, InfCopy *progress, GError **error)
   if (!add_unexported (self, error))
     return FALSE;
   for (guint i = 0; i < self->jobs->len; i++)
-    if (inf_object_set_add (snapshots, &((InfJobCopy *)self->jobs->pdata[i])->snapshot))
+    if (inf_object_set_add (snapshots, &((Job *)self->jobs->pdata[i])->snapshot))
       g_ptr_array_add (distinct, self->jobs->pdata[i]);
   inf_sha256_of_data (snapshots->objects->data, snapshots->objects->len * sizeof (InfObject),
                       results->files_key.bytes);
@@ -394,9 +426,13 @@ inf_copy_download_start (InfJobContext *context, const InfCopyRequest *request,
 
   self->context = inf_job_context_ref (context);
   self->request = *request;
+  if (request->read_jobs)
+    g_hash_table_ref (request->read_jobs);
   self->task = g_task_new (NULL, cancellable, callback, user_data);
   self->results.jobs = inf_object_set_new ();
-  self->jobs = inf_record_list_new ();
+  self->results.read_jobs = g_hash_table_new_full (inf_object_id_hash, inf_object_id_equal, NULL,
+                                                   g_atomic_rc_box_release);
+  self->jobs = g_ptr_array_new_with_free_func (g_atomic_rc_box_release);
   self->manifests = inf_object_set_new ();
   self->environments = g_ptr_array_new_with_free_func (environment_free);
   self->pins = inf_store_pins_new (context->store);

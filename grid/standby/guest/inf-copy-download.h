@@ -7,6 +7,7 @@
  * @jobs: the records of the copy. Its size includes what they will need in a job store
  * @files: (nullable): their inputs and software; %NULL if those are the ones that are held
  * @files_key: identifies @files
+ * @read_jobs: saves the next download from reading the same jobs again
  *
  * Downloads a guest's #InfQueueCopy with all that it refers to. The results are valid once it has
  * succeeded, and stay in the store until it is freed.
@@ -17,10 +18,12 @@ typedef struct
   InfObjectSet *jobs;
   InfObjectSet *files;
   InfObjectId files_key;
+  GHashTable *read_jobs;
 } InfCopyDownload;
 
 /* @files_key: of the files that are held, or all zero
- * @files_bytes: their size */
+ * @files_bytes: their size
+ * @read_jobs: (nullable): of an earlier download */
 typedef struct
 {
   InfPeerId guest;
@@ -28,6 +31,7 @@ typedef struct
   guint64 quota_bytes;
   InfObjectId files_key;
   guint64 files_bytes;
+  GHashTable *read_jobs;
 } InfCopyRequest;
 
 InfCopyDownload *inf_copy_download_start (InfJobContext *context, const InfCopyRequest *request,

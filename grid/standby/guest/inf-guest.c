@@ -61,6 +61,7 @@ struct _InfGuest
   InfCopyDownload *download;
   GCancellable *cancellable; /* of @download */
   InfStorePins *listed;      /* the last InfRunList */
+  GHashTable *read_jobs;     /* of the last download, or NULL */
   bool is_importing;
   bool is_stopped;
   bool is_gone;
@@ -77,6 +78,7 @@ inf_guest_finalize (GObject *object)
   InfGuest *self = INF_GUEST (object);
 
   inf_store_pins_free (self->listed);
+  g_clear_pointer (&self->read_jobs, g_hash_table_unref);
   inf_job_store_unref (self->job_store);
   g_object_unref (self->runs);
   inf_guest_account_clear (&self->account);
@@ -390,6 +392,9 @@ replace_copy (InfGuest *self, const InfCopyDownload *download, const InfStandbyP
   g_object_unref (self->runs);
   self->runs = inf_kept_runs_load (self->services.store, &record->id);
   g_clear_pointer (&self->listed, inf_store_pins_free);
+  g_clear_pointer (&self->read_jobs, g_hash_table_unref);
+  if (download)
+    self->read_jobs = g_hash_table_ref (download->read_jobs);
   g_clear_pointer (&self->job_store, inf_job_store_unref);
   if (folder)
     inf_blocking_run (remove_in_thread, g_steal_pointer (&folder), g_free, NULL, NULL);
@@ -637,6 +642,7 @@ serve_put (InfGuest *self, InfRpcCall *call)
     .files_key = record->files_key,
     .files_bytes
     = inf_standby_store_count_bytes (self->services.store, &record->id, INF_STANDBY_ITEM_FILES),
+    .read_jobs = self->read_jobs,
   };
   gpointer pair[] = { g_object_ref (self), call };
   self->cancellable = g_cancellable_new ();
