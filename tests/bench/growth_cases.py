@@ -206,11 +206,14 @@ FINISHED_JOBS = [
     linear("infinity results rm $(\"$INFINITY\" results -q)", "Results1.Remove", once=True),
 ]
 
+# The standby gets its copy a second after a change, which would count toward a later case.
+AWAIT_COPY = prepare("await 'infinity status | grep \"can switch off\"'")
+
 QUEUE = [
     prepare("""sign_in; script job.sh $'#SBATCH --nodes=1\\ntrue'; infinity credits grant oak 100000
                infinity submit --name first --no-software --slots 2 sleep 1h; await 'infinity jobs | grep running'"""),
     linear("for i in $(seq $N); do infinity submit --name wait --no-software ./job.sh; done", "Jobs1.Submit", once=True),
-    prepare("await 'infinity status | grep \"can switch off\"'"),
+    AWAIT_COPY,
     linear("infinity jobs"),
     constant("infinity status"),
     constant("call Jobs1.GetStandby"),
@@ -221,9 +224,13 @@ QUEUE = [
     linear("infinity slurm sacct", "Jobs1.ListFields"),
     constant("""post /api/plan '{"program": "taskadd"}'"""),
     constant("""post /api/jobs '{"program": "taskadd", "args": ["--generate", "5"]}'"""),
+    AWAIT_COPY,
     constant("infinity job extend first 1s", "Jobs1.Extend"),
+    AWAIT_COPY,
     constant("""post /api/jobs/first-1/extend '{"extra-us": 1000000}'"""),
+    AWAIT_COPY,
     constant("http DELETE /api/jobs/wait-2", once=True),
+    AWAIT_COPY,
     constant("post /api/jobs/wait-2/retry {}", once=True),
     linear("infinity submit --no-software --after 'wait-*' true", once=True),
     linear("infinity job cancel 'wait-*'", "Jobs1.Cancel", once=True),
@@ -347,8 +354,9 @@ LEASES = [
     linear("http GET /api/leases", node="elm"),
     linear("infinity host history --changes", "Host1.ListChanges", "elm"),
     linear("infinity host pause; infinity host resume", "Host1.Pause Host1.Resume", "elm"),
-    prepare("infinity host leases -q | tail -1 >lease", "elm"),
-    constant("infinity host stop-lease $(<lease)", "Host1.StopLease", "elm", once=True),
+    # Each round stops another lease. Only the fastest of several is free of the periodic work for the others.
+    prepare("infinity host leases -q >leases", "elm"),
+    constant("infinity host stop-lease $(head -1 leases); sed -i 1d leases", "Host1.StopLease", "elm"),
     prepare("infinity job cancel --all"),
 ]
 
@@ -365,7 +373,7 @@ GROUPS = {
     "outputs": Group(200, "output files", OUTPUTS),
     "project": Group(300, "input files, and a tenth as many scripts and places", PROJECT),
     "nodes": Group(2, "nodes", NODES, sizes_grid=True),
-    "leases": Group(2, "running jobs", LEASES),
+    "leases": Group(3, "running jobs", LEASES),
 }
 
 # The commands, methods and routes that have no case, by the reason.
