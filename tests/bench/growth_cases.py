@@ -233,6 +233,7 @@ QUEUE = [
     AWAIT_COPY,
     constant("post /api/jobs/wait-2/retry {}", once=True),
     linear("infinity submit --no-software --after 'wait-*' true", once=True),
+    AWAIT_COPY,
     linear("infinity job cancel 'wait-*'", "Jobs1.Cancel", once=True),
     linear("infinity job retry 'wait-*'", "Jobs1.Retry", once=True),
     linear("infinity job cancel --all", once=True),
