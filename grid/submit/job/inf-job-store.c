@@ -17,6 +17,7 @@
 #define VALUE_CHUNK_BYTES 65536
 #define SLURM_ID_DIGITS 8
 #define MAX_PREFIX_BYTES 256
+#define MAX_CANDIDATES 4 /* that an error names */
 #define COLUMNS "spec, findings, record, name, id, finished, summary"
 
 struct _InfJobStore
@@ -517,36 +518,6 @@ read_rows (InfJobStore *store, InfDbQuery *query, GError **error)
   return (InfJobRows *)g_steal_pointer (&rows);
 }
 
-static GPtrArray *
-read_jobs (InfJobStore *store, InfDbQuery *query, GError **error)
-{
-  g_autoptr (InfJobRows) rows = read_rows (store, query, error);
-  GPtrArray *jobs;
-
-  if (!rows)
-    return NULL;
-  jobs = g_ptr_array_new_with_free_func (inf_record_unref);
-  for (guint i = 0; i < inf_job_rows_get_n (rows); i++)
-    {
-      InfJob *job = inf_job_rows_read (rows, i);
-      if (job)
-        g_ptr_array_add (jobs, job);
-    }
-  return jobs;
-}
-
-static char *
-name_candidates (GPtrArray *jobs)
-{
-  GString *names = g_string_new (NULL);
-
-  for (guint i = 0; i < jobs->len && i < 4; i++)
-    g_string_append_printf (names, "%s%s", i ? ", " : "", ((InfJob *)jobs->pdata[i])->name);
-  if (jobs->len > 4)
-    g_string_append (names, " …");
-  return g_string_free (names, FALSE);
-}
-
 /* Returns: (transfer full) (nullable): the id of the latest job whose SLURM_JOB_ID is @text */
 static char *
 find_slurm_id (InfJobStore *store, const char *text)
@@ -562,44 +533,56 @@ find_slurm_id (InfJobStore *store, const char *text)
   return id;
 }
 
-/* Returns: (transfer full) (nullable): the job with that name or id, or else up to five whose name
- *   or id starts with @text */
-static GPtrArray *
-find_jobs (InfJobStore *store, const char *text, GError **error)
+/* Returns: (transfer full) (nullable): the id of the only job whose name or id starts with @text */
+static char *
+find_prefix (InfJobStore *store, const char *text, GError **error)
 {
-  g_auto (InfDbQuery) exact
-      = inf_db_query (store->db, error,
-                      "SELECT " COLUMNS " FROM jobs WHERE id = ?1 OR name = ?1 "
-                      "ORDER BY submitted_unix_us DESC LIMIT 1",
-                      INF_DB_TEXT (text));
-  g_autoptr (GPtrArray) jobs = read_jobs (store, &exact, error);
-
-  if (!jobs || jobs->len > 0)
-    return g_steal_pointer (&jobs);
   /* These ranges use the indexes. No UTF-8 text has the byte 0xff. */
-  g_auto (InfDbQuery) prefix
+  g_auto (InfDbQuery) query
       = inf_db_query (store->db, error,
-                      "SELECT " COLUMNS " FROM jobs WHERE rowid IN ("
+                      "SELECT id, name FROM jobs WHERE rowid IN ("
                       "  SELECT rowid FROM jobs WHERE name >= ?1 AND name < ?1 || x'ff' UNION ALL"
                       "  SELECT rowid FROM jobs WHERE length (?1) >= 4"
                       "    AND id >= lower (?1) AND id < lower (?1) || x'ff') "
-                      "ORDER BY +submitted_unix_us DESC LIMIT 5",
-                      INF_DB_TEXT (text));
-  return read_jobs (store, &prefix, error);
+                      "ORDER BY +submitted_unix_us DESC LIMIT ?2",
+                      INF_DB_TEXT (text), INF_DB_INT (MAX_CANDIDATES + 1));
+  g_autoptr (GString) names = g_string_new (NULL);
+  g_autofree char *last_id = NULL;
+  guint n_found = 0;
+
+  for (char *id, *name; inf_db_next (&query, INF_DB_INTO (id), INF_DB_INTO (name)); g_free (name))
+    {
+      inf_set_string (&last_id, id);
+      if (n_found < MAX_CANDIDATES)
+        g_string_append_printf (names, "%s%s", n_found > 0 ? ", " : "", name);
+      else
+        g_string_append (names, " …");
+      n_found++;
+    }
+  if (query.has_failed)
+    return NULL;
+  if (n_found == 1)
+    return g_steal_pointer (&last_id);
+  if (n_found == 0)
+    g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "no such job '%s'", text);
+  else
+    g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "job '%s' is ambiguous: it matches %s", text,
+                 names->str);
+  return NULL;
 }
 
 /**
- * inf_job_store_get:
+ * inf_job_store_find_id:
  * @text: a job's name or id, a prefix of either, or its SLURM_JOB_ID
  * @error: #INF_ERROR_NOT_FOUND, or #INF_ERROR_INVALID if the prefix is ambiguous
  *
- * Looks up a job. An exact match takes precedence over prefix matches. An
+ * Looks up a job without reading it. An exact match takes precedence over prefix matches. An
  * id prefix needs four characters, so that a short name does not match a random id.
  *
- * Returns: (transfer full) (nullable): the job
+ * Returns: (transfer full) (nullable): the job's id
  */
-InfJob *
-inf_job_store_get (InfJobStore *store, const char *text, GError **error)
+char *
+inf_job_store_find_id (InfJobStore *store, const char *text, GError **error)
 {
   gsize length = strlen (text);
 
@@ -609,23 +592,36 @@ inf_job_store_get (InfJobStore *store, const char *text, GError **error)
                            "invalid job: expected a job name, an id, or a prefix of either");
       return NULL;
     }
-  g_autofree char *id = find_slurm_id (store, text);
+  char *id = find_slurm_id (store, text);
   if (id)
-    text = id;
-  g_autoptr (GPtrArray) jobs = find_jobs (store, text, error);
-  if (!jobs)
+    return id;
+  g_auto (InfDbQuery) exact = inf_db_query (
+      store->db, error,
+      "SELECT id FROM jobs WHERE id = ?1 OR name = ?1 ORDER BY submitted_unix_us DESC LIMIT 1",
+      INF_DB_TEXT (text));
+  if (inf_db_next (&exact, INF_DB_INTO (id)) || exact.has_failed)
+    return id;
+  return find_prefix (store, text, error);
+}
+
+/* Returns: (transfer full) (nullable): the job of inf_job_store_find_id(). A corrupt one is not
+ *   found */
+InfJob *
+inf_job_store_get (InfJobStore *store, const char *text, GError **error)
+{
+  g_autofree char *id = inf_job_store_find_id (store, text, error);
+
+  if (!id)
     return NULL;
-  if (jobs->len == 0)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "no such job '%s'", text);
-      return NULL;
-    }
-  if (jobs->len == 1)
-    return inf_record_ref (jobs->pdata[0]);
-  g_autofree char *names = name_candidates (jobs);
-  g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "job '%s' is ambiguous: it matches %s", text,
-               names);
-  return NULL;
+  g_auto (InfDbQuery) query = inf_db_query (
+      store->db, error, "SELECT " COLUMNS " FROM jobs WHERE id = ?1", INF_DB_TEXT (id));
+  g_autoptr (InfJobRows) rows = read_rows (store, &query, error);
+  if (!rows)
+    return NULL;
+  InfJob *job = inf_job_rows_get_n (rows) > 0 ? inf_job_rows_read (rows, 0) : NULL;
+  if (!job)
+    g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "no such job '%s'", text);
+  return job;
 }
 
 static gboolean

@@ -106,6 +106,7 @@ void inf_job_store_unref (InfJobStore *store);
 
 char *inf_job_store_next_name (InfJobStore *store, const char *base, GError **error);
 gboolean inf_job_store_put (InfJobStore *store, InfJob *job, GError **error);
+char *inf_job_store_find_id (InfJobStore *store, const char *text, GError **error);
 InfJob *inf_job_store_get (InfJobStore *store, const char *text, GError **error);
 InfJobRows *inf_job_store_select (InfJobStore *store, const char *filter, guint offset, guint limit,
                                   guint *ret_total, GError **error);

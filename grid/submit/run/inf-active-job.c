@@ -68,11 +68,13 @@ InfJob *
 inf_active_job_find_job (GHashTable *active_jobs, InfJobStore *store, const char *text,
                          GError **error)
 {
-  g_autoptr (InfJob) stored = inf_job_store_get (store, text, error);
-  InfActiveJob *active = stored ? g_hash_table_lookup (active_jobs, stored->id_text) : NULL;
+  g_autofree char *id = inf_job_store_find_id (store, text, error);
 
+  if (!id)
+    return NULL;
+  InfActiveJob *active = g_hash_table_lookup (active_jobs, id);
   return active ? inf_record_ref (inf_job_driver_sync_clock (active->driver))
-                : g_steal_pointer (&stored);
+                : inf_job_store_get (store, id, error);
 }
 
 /* Writes a line to the log if the job has been suspended or has resumed since the last call. A job
