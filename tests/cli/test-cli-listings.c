@@ -395,13 +395,13 @@ test_results (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfCliRun) list = NULL, show = NULL, files = NULL;
 
-  inf_fake_node_take (&fixture->fake->result_list,
-                      g_variant_new_parsed (
-                          "[{'name': <'sum-1'>, 'job': <'jobid'>, 'program': <'taskadd'>,"
-                          " 'directory': <'/out'>, 'finished-unix': <@x 1700000000000000>,"
-                          " 'size-bytes': <@t 8>,"
-                          " 'complete': <true>, 'output-count': <@t 1>,"
-                          " 'outputs': <[('sum.txt', @t 8, 'ab', 'oak')]>}]"));
+  inf_fake_node_take (
+      &fixture->fake->result_list,
+      g_variant_new_parsed ("[{'name': <'sum-1'>, 'job': <'jobid'>, 'program': <'taskadd'>,"
+                            " 'directory': <'/out'>, 'finished-unix': <@x 1700000000000000>,"
+                            " 'size-bytes': <@t 8>,"
+                            " 'complete': <true>, 'output-count': <@t 1>,"
+                            " 'outputs': <[('sum.txt', @t 8, 'ab', 'oak')]>}]"));
   list = inf_cli_run (fixture->dir, "results", NULL);
   g_assert_cmpstr (list->out->str, ==,
                    "NAME   PROGRAM  FINISHED             COMPLETE  FILES  SIZE  DIRECTORY\n"

@@ -99,7 +99,7 @@ class SshLab(Lab):
         for host in self.hosts:
             self.start_sshd(host)
         for host in self.hosts:
-            await_value(lambda: self.type(f"ssh {host} true >/dev/null || echo failed"), "")
+            await_value(lambda host=host: self.type(f"ssh {host} true >/dev/null || echo failed"), "")
 
     def __exit__(self, *arguments):
         for server in getattr(self, "servers", []):

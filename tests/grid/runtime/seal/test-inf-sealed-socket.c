@@ -301,7 +301,7 @@ test_reflected_record_is_fatal (Fixture *fixture, gconstpointer data)
   g_assert_cmpint (send (fixture->relay_in, record, sizeof record, 0), ==, sizeof record);
   g_assert_cmpint (inf_sealed_socket_receive (fixture->sender, inf_seal_cursor_of (&space, 1), 0),
                    ==, INF_SEALED_DAMAGED);
-  g_assert_cmpint (byte, ==, 0);
+  g_assert_cmpint ((guchar)byte, ==, 0);
 }
 
 /* A descriptor's next connection reuses the structure. Its keys differ in one bit. */
@@ -321,7 +321,7 @@ test_record_of_another_connection_is_fatal (Fixture *fixture, gconstpointer data
           inf_sealed_socket_open (fixture->receiver, fixture->receiver->fd, real_aead, &keys));
       g_assert_cmpint (send (fixture->relay_out, record, sizeof record, 0), ==, sizeof record);
       g_assert_cmpint (receive_bytes (fixture, &byte, 1, 0), ==, INF_SEALED_DAMAGED);
-      g_assert_cmpint (byte, ==, 0);
+      g_assert_cmpint ((guchar)byte, ==, 0);
     }
 }
 
