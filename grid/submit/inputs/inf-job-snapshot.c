@@ -87,6 +87,10 @@ static const InfField snapshot_fields[] = {
   { "notice-lists", INF_LIST (InfJobSnapshot, old_lists, inf_notice_list_view_type),
     .flags = INF_FIELD_OPTIONAL },
   { "notices", INF_NOTICES (InfJobSnapshot, notices), .flags = INF_FIELD_OPTIONAL },
+  { "claim", INF_BYTES (InfJobSnapshot, claim), .max = INF_FILE_LIST_MAX_SIZE_BYTES,
+    .flags = INF_FIELD_OPTIONAL | INF_FIELD_NULLABLE },
+  { "claim-lease-id", INF_FIXED_BYTES (InfJobSnapshot, claim_lease_id),
+    .flags = INF_FIELD_OPTIONAL },
 };
 
 static const InfRecordType snapshot_type
@@ -666,6 +670,37 @@ claim_path (GHashTable *is_dir, const InfTreeEntry *entry)
                               GINT_TO_POINTER (entry->kind == INF_ENTRY_DIRECTORY));
 }
 
+/* Returns: (transfer full) (nullable): the decoded claim */
+InfFileList *
+inf_job_snapshot_list_claim (const InfJobSnapshot *snapshot)
+{
+  return snapshot->claim ? inf_file_list_decode (snapshot->claim, NULL) : NULL;
+}
+
+/* Takes the paths that a run has @written or @removed, which are sets, out of the claim. */
+static void
+reduce_claim (InfJobSnapshot *snapshot, GHashTable *written, GHashTable *removed)
+{
+  g_autoptr (InfFileList) claim = inf_job_snapshot_list_claim (snapshot);
+
+  if (!claim)
+    return;
+  g_autoptr (InfFileList) rest = inf_file_list_new ();
+  for (guint i = 0; i < claim->files->len; i++)
+    {
+      const InfTreeEntry *file = claim->files->pdata[i];
+
+      if (!g_hash_table_contains (written, file->path)
+          && !g_hash_table_contains (removed, file->path))
+        inf_tree_add (rest->files, file);
+    }
+  for (guint i = 0; i < claim->removed->len; i++)
+    if (!g_hash_table_contains (written, claim->removed->pdata[i]))
+      g_ptr_array_add (rest->removed, g_strdup (claim->removed->pdata[i]));
+  g_bytes_unref (snapshot->claim);
+  snapshot->claim = inf_file_list_encode (rest);
+}
+
 /**
  * inf_job_snapshot_add_outputs:
  * @outputs: files in the store; the caller pins them, for example with inf_job_snapshot_pin()
@@ -700,6 +735,7 @@ inf_job_snapshot_add_outputs (InfJobSnapshot *snapshot, const InfFileList *outpu
     }
   for (guint i = 0; i < outputs->removed->len; i++)
     g_hash_table_add (dropped, outputs->removed->pdata[i]);
+  reduce_claim (snapshot, is_dir, dropped);
   for (guint i = 0; i < inputs->files->len; i++)
     {
       const InfTreeEntry *file = inputs->files->pdata[i];
@@ -723,6 +759,21 @@ inf_job_snapshot_add_outputs (InfJobSnapshot *snapshot, const InfFileList *outpu
   for (guint i = snapshot->large_files->len; i-- > 0;)
     if (g_hash_table_contains (dropped, ((LargeFile *)snapshot->large_files->pdata[i])->path))
       g_ptr_array_remove_index_fast (snapshot->large_files, i);
+}
+
+/* Gives @snapshot the files of the run whose first lease is @lease_id, and returns whether those
+ * are a claim. No other run may then start from @snapshot, so don't save it as the job's. */
+bool
+inf_job_snapshot_apply_claim (InfJobSnapshot *snapshot, const guint8 *lease_id)
+{
+  if (memcmp (snapshot->claim_lease_id, lease_id, sizeof snapshot->claim_lease_id) != 0)
+    return false;
+  g_autoptr (InfFileList) claim = inf_job_snapshot_list_claim (snapshot);
+  if (!claim)
+    return false;
+  g_clear_pointer (&snapshot->claim, g_bytes_unref);
+  inf_job_snapshot_add_outputs (snapshot, claim);
+  return true;
 }
 
 /* Returns: (transfer full): the files as they were read from the project, without any outputs */
@@ -764,6 +815,9 @@ inf_job_snapshot_pin (const InfJobSnapshot *snapshot, InfStorePins *pins)
       if (file->kind == INF_ENTRY_FILE && !find_large_file (snapshot, file->path))
         inf_store_pins_add (pins, &file->object.id);
     }
+  g_autoptr (InfFileList) claim = inf_job_snapshot_list_claim (snapshot);
+  if (claim)
+    inf_stored_tree_pin (pins, claim->files);
 }
 
 /**
@@ -834,6 +888,7 @@ inf_job_snapshot_detach (InfJobSnapshot *snapshot, const char *content_dir, GErr
   g_ptr_array_set_size (snapshot->old_lists, 0);
   g_ptr_array_set_size (snapshot->notices, 0);
   g_clear_pointer (&snapshot->project_files, g_bytes_unref);
+  g_clear_pointer (&snapshot->claim, g_bytes_unref);
   g_clear_pointer (&snapshot->saved_software, g_bytes_unref);
   g_clear_pointer (&snapshot->task_values, g_bytes_unref);
   g_clear_pointer (&snapshot->software, inf_record_unref);

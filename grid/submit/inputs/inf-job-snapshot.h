@@ -3,6 +3,7 @@
 #include "common/inf-copy.h"
 #include "discovery/files/inf-store-pins.h"
 #include "grid/inf-job-context.h"
+#include "grid/lease/inf-lease.h"
 #include "grid/software/inf-software.h"
 #include "grid/submit/inputs/inf-input-scan.h"
 #include "libinfinity/spec/inf-file-list.h"
@@ -39,6 +40,9 @@
  * @old_lists: (element-type InfNoticeListView): @notices as release 0.12.0 has stored them
  * @notices: all the inputs that were skipped or had changed
  * @has_lost_run: whether the files of a run that was repeated have carried over
+ * @claim: (nullable): the encoded #InfFileList in which, as a standby says, the inputs of its run
+ *   have differed from @files. It only serves to interpret the outputs of that run
+ * @claim_lease_id: the first lease of that run
  *
  * A job's programs and inputs as they were when the project was read, with the outputs that have
  * carried over since. Every run starts from these. The contents are objects in the store.
@@ -69,6 +73,8 @@ typedef struct
   GPtrArray *notices;
   gboolean has_lost_run;
   GBytes *project_files; /* the encoded @files before the first outputs were added, or NULL */
+  GBytes *claim;
+  guint8 claim_lease_id[INF_LEASE_ID_SIZE_BYTES];
 
   /*< private >*/
   GPtrArray *large_files; /* those of @files that were hashed but not copied */
@@ -96,6 +102,8 @@ gboolean inf_job_snapshot_load_software (InfJobSnapshot *snapshot, InfStore *sto
 
 void inf_job_snapshot_add_notices (const InfJobSnapshot *snapshot, GPtrArray *notices);
 void inf_job_snapshot_add_outputs (InfJobSnapshot *snapshot, const InfFileList *outputs);
+InfFileList *inf_job_snapshot_list_claim (const InfJobSnapshot *snapshot);
+bool inf_job_snapshot_apply_claim (InfJobSnapshot *snapshot, const guint8 *lease_id);
 InfFileList *inf_job_snapshot_list_project (const InfJobSnapshot *snapshot);
 void inf_job_snapshot_pin (const InfJobSnapshot *snapshot, InfStorePins *pins);
 gboolean inf_job_snapshot_copy_large_files (const InfJobSnapshot *snapshot,

@@ -9,6 +9,8 @@
 #include "results/inf-output-folders.h"
 #include "results/inf-result-path.h"
 
+#include <string.h>
+
 #define MAX_APPENDED_OUTPUTS 100
 #define MAX_FAILED_OUTPUTS 100
 
@@ -151,6 +153,13 @@ inf_merge_pass_new (InfResults *results, InfStore *store, const InfJob *job, GBy
   };
   self->is_final = is_final;
   self->encoded_snapshot = snapshot ? g_bytes_ref (snapshot) : NULL;
+  for (guint i = job->past_hosts->len; i-- > 0;)
+    {
+      const InfJobHost *host = job->past_hosts->pdata[i];
+
+      if (host->run_number == job->ending.run_number)
+        memcpy (self->lease_id, host->lease_id, sizeof self->lease_id);
+    }
   self->log_path = g_strdup (job->log.path);
   self->is_at_limit
       = inf_job_get_end_state (job) == INF_JOB_FAILED
@@ -200,6 +209,7 @@ read_snapshot (InfMergePass *self)
   const InfJobSnapshot *snapshot = self->snapshot;
   if (!snapshot)
     return;
+  inf_job_snapshot_apply_claim (self->snapshot, self->lease_id);
   g_ptr_array_unref (manifest->folders);
   manifest->folders = g_ptr_array_ref (snapshot->folders);
   inf_set_strv (&manifest->hidden_names, g_strdupv (snapshot->hidden_names));

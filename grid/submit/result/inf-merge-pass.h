@@ -29,10 +29,11 @@ typedef struct
   gboolean is_final;
   GBytes *encoded_snapshot; /* NULL if it was lost */
   InfJobSnapshot *snapshot;
-  char *log_path;           /* NULL if the program never ran */
-  gboolean is_at_limit;     /* a limit has stopped the program */
-  InfExportSummary *report; /* of the last export, or NULL */
-  guint n_spares;           /* see inf_result_folders_is_spare() */
+  guint8 lease_id[INF_LEASE_ID_SIZE_BYTES]; /* the first of the last run, or all zero */
+  char *log_path;                           /* NULL if the program never ran */
+  gboolean is_at_limit;                     /* a limit has stopped the program */
+  InfExportSummary *report;                 /* of the last export, or NULL */
+  guint n_spares;                           /* see inf_result_folders_is_spare() */
   gboolean has_lost_data;
   gboolean has_conflict; /* between the job's tasks */
   GPtrArray *notices;    /* without those of @report */

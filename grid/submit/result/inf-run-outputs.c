@@ -52,6 +52,18 @@ load_snapshot (InfJobStore *store, const char *id, GError **error)
   return bytes ? inf_job_snapshot_decode (bytes, error) : NULL;
 }
 
+/* Returns: (transfer full): the files that the run of @first_host has started with */
+static InfFileList *
+list_inputs (const InfJobSnapshot *snapshot, const InfJobHost *first_host)
+{
+  if (!snapshot->claim)
+    return inf_file_list_ref (snapshot->files);
+  g_autoptr (GBytes) encoded = inf_job_snapshot_encode (snapshot);
+  g_autoptr (InfJobSnapshot) copy = inf_job_snapshot_decode (encoded, NULL);
+  bool is_claimed = copy && inf_job_snapshot_apply_claim (copy, first_host->lease_id);
+  return inf_file_list_ref (is_claimed ? copy->files : snapshot->files);
+}
+
 typedef gboolean (*PathFilter) (const InfJobSpec *spec, const char *path);
 
 /* Returns: (transfer full): the written and removed files of @list that @is_kept accepts */
@@ -308,6 +320,7 @@ inf_run_outputs_review (InfJobStore *store, InfRun *run, GError **error)
   if (!changes)
     return FALSE;
 
+  g_autoptr (InfFileList) inputs = list_inputs (snapshot, run->hosts->pdata[0]);
   for (guint i = 0; i < changes->len; i++)
     {
       const InfChange *change = changes->pdata[i];
@@ -317,7 +330,7 @@ inf_run_outputs_review (InfJobStore *store, InfRun *run, GError **error)
         {
           const InfTreeEntry *file = change->files->files->pdata[k];
 
-          if (!shows_progress (spec, file, snapshot->files->files))
+          if (!shows_progress (spec, file, inputs->files))
             continue;
           is_newer = TRUE;
           unix_ns = MAX (unix_ns, file->mtime_unix_ns);
@@ -439,12 +452,14 @@ decide_run (InfJobCommit *commit, InfJobStore *store, GError **error)
   g_autoptr (GPtrArray) changes = list_changes (&downloads, is_last ? last : resumed, error);
   if (!changes)
     return FALSE;
+  g_autoptr (InfFileList) inputs
+      = snapshot ? list_inputs (snapshot, downloads.hosts->pdata[0]) : NULL;
   for (guint i = 0; i < changes->len; i++)
     {
       InfChange *change = changes->pdata[i];
 
       change->kind = judge_end (job, is_last);
-      inf_change_set_start (change, snapshot ? snapshot->files->files : NULL, NULL);
+      inf_change_set_start (change, inputs ? inputs->files : NULL, NULL);
       g_ptr_array_add (commit->changes, inf_record_ref (change));
     }
 
