@@ -353,6 +353,43 @@ def older_files_are_named(grid):
     end_night(grid)
 
 
+def retries_get_current_files(grid):
+    """The standby runs three jobs with older files. It repeats two of them, and oak then repeats one of those."""
+    begin_evening(grid)
+    submit_rows(grid, "early", [1])
+    grid.write("factor", "2\n")
+    grid.write("stale", "")
+    grid.script("failing", "[ ! -e stale ] && cat factor >failing.txt")
+    grid.script("moving", f"cat factor; [ $(cat factor) = 3 ] || {HOLD.replace('$SLURM_ARRAY_TASK_ID', '$1')}\n"
+                          "cat factor >moving-$1.txt")
+    grid.type("for job in ./failing './moving 1' './moving 2'; do infinity submit --after early-1 $job; done")
+    switch_off(grid)
+    grid.type("echo 3 >factor; rm stale", "ash")
+    set_paused(grid, False, ["ash"])
+    await_hosted(grid, "failing-1", hosts=["ash"])
+    grid.await_held(2, "ash")
+    set_paused(grid, False, ["fir"])
+    grid.type("infinity disconnect --stop", "ash")
+    grid.release(grid.await_held(2, "fir")[:1])
+    await_hosted(grid, "moving-1", hosts=["fir"])
+    wake_to_paused_hosts(grid, ["fir"])
+    await_states(grid, {"failing-1": "failed", "moving-1": "done", "moving-2": "running"})
+    await_state(grid, "ready")
+    expect(grid.read("moving-1.txt"), "2\n")
+
+    set_paused(grid, False, [STANDBY])
+    grid.type("infinity disconnect --stop", "fir")
+    poll(lambda: grid.held(STANDBY) or "moving-2" in list_hosted(grid, [STANDBY]), lambda: "it is not repeated")
+    expect(grid.held(STANDBY), [])
+    grid.type("infinity job retry failing-1; infinity job wait failing-1 moving-2")
+    expect((grid.read("failing.txt"), grid.read("moving-2.txt")), ("3\n", "3\n"))
+    expect([name for name in ("failing-1", "moving-1", "moving-2")
+            if "older version" in " ".join(grid.type(f"infinity job show {name}").split())], ["moving-1"])
+    for host in "ash", "fir":
+        grid.type("infinity connect", host)
+    end_night(grid)
+
+
 def needs_are_named(grid):
     def await_needs(expected):
         await_value(lambda: {need["job"]: need["reason"] for need in describe(grid)["needs"]}, expected)
@@ -489,7 +526,7 @@ if __name__ == "__main__":
          "night": [whole_night, running_work_continues, needs_are_named, sleep_without_warning],
          "kinds": [workflow_and_builtin, checkpoint_moves_at_night, own_slots_are_taken_over,
                    serial_array_keeps_its_folder],
-         "return": [commands_reach_its_jobs, older_files_are_named, cancelled_while_offline,
-                    running_job_is_cancelled_offline],
+         "return": [commands_reach_its_jobs, older_files_are_named, retries_get_current_files,
+                    cancelled_while_offline, running_job_is_cancelled_offline],
          "visits": [short_returns, its_job_can_be_extended, withdrawal_changes_the_advice],
          "faults": [hosts_fail_at_night, standby_is_lost, standby_is_full, both_sides_run]})

@@ -314,7 +314,7 @@ note_older (Return *item, const GPtrArray *older)
 }
 
 static bool
-replace_inputs (Return *item, const InfJobSnapshot *snapshot)
+save_claim (Return *item, const InfJobSnapshot *snapshot)
 {
   InfHandback *self = item->handback;
   g_autoptr (GBytes) encoded = inf_job_snapshot_encode (snapshot);
@@ -355,7 +355,7 @@ adopt (Return *item, InfActiveJob *active, const InfRunCheck *check)
   run->rebases = g_ptr_array_ref (check->rebases);
   note_older (item, check->older);
   bool has_inputs
-      = inf_run_is_batch (run) || !check->is_changed || replace_inputs (item, check->snapshot);
+      = inf_run_is_batch (run) || !check->with_claim || save_claim (item, check->with_claim);
   if (!has_inputs
       || !inf_job_queue_adopt (item->handback->queue, active, run, check->snapshot, NULL))
     drop (item, "it cannot be saved");

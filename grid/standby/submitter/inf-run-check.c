@@ -11,20 +11,21 @@
 #include "results/inf-result-file.h"
 
 #include <fcntl.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* A file of the run may differ from this node's in these ways:
  *
  *  - It has the same lines in another order, or fewer: other jobs have appended to it. The run's
  *    outputs are rebased.
- *  - It is from the copy, and the user has changed it since. The run's version replaces this
- * node's, so that an export cannot take the user's new file for the one that the job has read.
+ *  - It is from the copy, and the user has changed it since. The run's version is saved as a
+ *    claim, so that an export cannot take the user's new file for the one that the job has read.
  *  - It comes from a run that does not count here. Then neither does this one.
  *
  * In each case it must have all that the job's predecessors have written to it.
  *
- * The standby must send every file that differs. So a hash in its list cannot make this node give
- * one of its own files to a later attempt. */
+ * A claim never becomes the input of another run. The standby must send every file that differs, so
+ * a hash in its list cannot name one of this node's own files. */
 
 #define MAX_NAME_BYTES 200
 #define MAX_COMPARED_LINES 16000000
@@ -44,6 +45,7 @@ typedef struct
   InfJobContext *context;
   InfTreeDownload *download;
   InfObject list;
+  guint8 lease_id[INF_LEASE_ID_SIZE_BYTES];
   guint first_attempt;
   GBytes *encoded;
   char *project;
@@ -52,6 +54,7 @@ typedef struct
   GPtrArray *predecessors; /* of Writer */
   GPtrArray *others;       /* likewise */
   InfFileList *inputs;     /* of the run */
+  InfFileList *last_claim; /* about an earlier run of the job, or NULL */
   GPtrArray *paths;        /* in which they differ; borrowed from the two lists */
 } Check;
 
@@ -72,6 +75,7 @@ check_free (gpointer data)
 
   g_ptr_array_unref (self->paths);
   g_clear_pointer (&self->inputs, inf_file_list_unref);
+  g_clear_pointer (&self->last_claim, inf_file_list_unref);
   g_ptr_array_unref (self->others);
   g_ptr_array_unref (self->predecessors);
   g_free (self->project);
@@ -80,6 +84,7 @@ check_free (gpointer data)
   g_ptr_array_unref (self->results.older);
   g_ptr_array_unref (self->results.rebases);
   inf_store_pins_free (self->results.pins);
+  inf_record_unref (self->results.with_claim);
   inf_record_unref (self->results.snapshot);
   inf_job_context_unref (self->context);
 }
@@ -93,6 +98,12 @@ is_same (const InfTreeEntry *one, const InfTreeEntry *other)
          && g_strcmp0 (one->target, other->target) == 0;
 }
 
+static int
+compare_paths (gconstpointer a, gconstpointer b)
+{
+  return strcmp (*(const char *const *)a, *(const char *const *)b);
+}
+
 static gboolean
 find_differences (gpointer data, InfCopy *copy, GError **error)
 {
@@ -103,6 +114,9 @@ find_differences (gpointer data, InfCopy *copy, GError **error)
   self->inputs = snapshot ? inf_stored_list_get (self->context->store, &self->list, error) : NULL;
   if (!self->inputs)
     return FALSE;
+  self->last_claim = inf_job_snapshot_list_claim (snapshot);
+  if (self->last_claim)
+    g_ptr_array_sort (self->last_claim->removed, compare_paths);
   const InfTree *own = snapshot->files->files, *theirs = self->inputs->files;
   for (guint i = 0; i < theirs->len; i++)
     {
@@ -242,6 +256,22 @@ is_from_job (const Check *self, const char *path)
   return false;
 }
 
+/* Returns whether an earlier run that counts has had @entry (nullable) at @path too. */
+static bool
+was_claimed (const Check *self, const char *path, const InfTreeEntry *entry)
+{
+  const InfFileList *claim = self->last_claim;
+
+  if (!claim)
+    return false;
+  if (!entry)
+    return claim->removed->len > 0
+           && bsearch (&path, claim->removed->pdata, claim->removed->len, sizeof path,
+                       compare_paths);
+  const InfTreeEntry *claimed = inf_tree_lookup (claim->files, path);
+  return claimed && is_same (claimed, entry);
+}
+
 /* Returns whether the difference at @path is acceptable, and notes what it takes. */
 static bool
 reconcile (Check *self, const char *path, InfFileList *delta)
@@ -260,6 +290,7 @@ reconcile (Check *self, const char *path, InfFileList *delta)
   if (required && !(their_lines && contains_lines (their_lines, required)))
     return false;
 
+  bool accepts_older = self->accepts_older || was_claimed (self, path, theirs);
   bool is_from_run = theirs && theirs->write_mode != INF_WRITE_UNKNOWN;
   bool is_older
       = theirs && !is_from_run && !required && self->is_dependent && !is_from_job (self, path);
@@ -267,8 +298,7 @@ reconcile (Check *self, const char *path, InfFileList *delta)
     g_ptr_array_add (results->older, g_strdup (path));
   g_autoptr (GArray) own_lines = their_lines ? read_lines (self, own) : NULL;
   /* An order that the user has chosen must not be overwritten. */
-  bool is_reordered
-      = is_older && self->accepts_older && own_lines && own_lines->len == their_lines->len;
+  bool is_reordered = is_older && accepts_older && own_lines && own_lines->len == their_lines->len;
   if (own_lines && !is_reordered && contains_lines (own_lines, their_lines))
     {
       const InfRebase rebase
@@ -280,7 +310,7 @@ reconcile (Check *self, const char *path, InfFileList *delta)
 
   /* A standby passes on more of the predecessors' outputs than a scan of the project would. */
   bool is_spare = !own && required;
-  if (!is_spare && (is_from_run || !self->accepts_older))
+  if (!is_spare && (is_from_run || !accepts_older))
     return false;
   if (theirs)
     inf_tree_add (delta->files, theirs);
@@ -319,6 +349,22 @@ refuse (const char *path, GError **error)
   return inf_error_set (error, INF_ERROR_EXPIRED, "it has had another version of '%s'", name);
 }
 
+/* Gives the results' two snapshots the files in @delta, each in its way. */
+static gboolean
+add_claim (Check *self, InfFileList *delta, GError **error)
+{
+  InfJobSnapshot *snapshot = self->results.snapshot;
+
+  g_bytes_unref (snapshot->claim);
+  snapshot->claim = inf_file_list_encode (delta);
+  memcpy (snapshot->claim_lease_id, self->lease_id, sizeof self->lease_id);
+  g_autoptr (GBytes) encoded = inf_job_snapshot_encode (snapshot);
+  self->results.with_claim = inf_job_snapshot_decode (encoded, NULL);
+  if (!self->results.with_claim || !inf_job_snapshot_apply_claim (snapshot, self->lease_id))
+    return inf_error_set (error, INF_ERROR_INVALID, "its list of inputs is invalid");
+  return TRUE;
+}
+
 static gboolean
 judge (gpointer data, InfCopy *copy, GError **error)
 {
@@ -346,13 +392,13 @@ judge (gpointer data, InfCopy *copy, GError **error)
       g_ptr_array_add (results->older, g_strdup (program->path));
     }
 
-  results->is_changed = delta->files->len > 0 || delta->removed->len > 0;
-  if (results->is_changed)
-    inf_job_snapshot_add_outputs (snapshot, delta);
+  bool is_changed = delta->files->len > 0 || delta->removed->len > 0;
+  if (is_changed && !add_claim (self, delta, error))
+    return FALSE;
   if (snapshot->files->files->len > INF_FILE_LIST_MAX_FILES)
     return inf_error_set (error, INF_ERROR_INVALID, "it has had too many files");
   results->pins = inf_tree_download_steal_pins (self->download);
-  return !results->is_changed || inf_store_pins_sync (results->pins, error);
+  return !is_changed || inf_store_pins_sync (results->pins, error);
 }
 
 static void
@@ -437,6 +483,7 @@ inf_run_check_async (InfJobQueue *queue, InfJob *job, const InfSharedRun *run,
                    .predecessors = g_ptr_array_new_with_free_func (writer_free),
                    .others = g_ptr_array_new_with_free_func (writer_free),
                    .paths = g_ptr_array_new () };
+  memcpy (self->lease_id, inf_shared_run_get_terms (run, 0)->lease_id, sizeof self->lease_id);
   g_task_set_task_data (task, self, check_free);
   if (!inf_object_is_known (&run->inputs) || run->inputs.size_bytes > INF_FILE_LIST_MAX_SIZE_BYTES)
     inf_error_set (&error, INF_ERROR_INVALID, "the standby has no list of the run's inputs");

@@ -5,8 +5,8 @@
 
 /**
  * InfRunCheck:
- * @snapshot: this node's, with the files in which the run's differ
- * @is_changed: whether there are any
+ * @snapshot: this node's, with the files in which the run's differ. No other run may start from it
+ * @with_claim: (nullable): this node's, with those files only as its claim; %NULL if there are none
  * @pins: keeps those in the store
  * @rebases: (element-type InfRebase)
  * @older: (element-type utf8): the job paths that the user has changed since the run's copy
@@ -17,7 +17,7 @@
 typedef struct
 {
   InfJobSnapshot *snapshot;
-  bool is_changed;
+  InfJobSnapshot *with_claim;
   InfStorePins *pins;
   GPtrArray *rebases;
   GPtrArray *older;

@@ -335,7 +335,7 @@ def add_a_run_to_another_job(grid, nights):
 
 
 def name_another_file_as_an_input(grid, nights):
-    """A dependent job may have run with older files, which then replace its inputs."""
+    """A dependent job may have run with older files, which the submitter then downloads."""
     nights.begin()
     with grid.insisting("object file list", "substitute", old=hash_text(DECOY), new=hash_text(SECRET)):
         grid.must("oak", f"cd $(mktemp -d); {PLAIN} --name first /bin/true\n"
@@ -346,6 +346,19 @@ def name_another_file_as_an_input(grid, nights):
     assert grid.query("oak", "job show second-1")["state"] != "done"
     grid.must(HOST, "infinity host resume")
     assert grid.must("oak", "infinity job wait second-1 >&2; infinity job log second-1").strip() == DECOY
+
+
+def add_an_input_to_a_retry(grid, nights):
+    """The standby claims that a failed run had a file which the user has never had."""
+    nights.begin()
+    with grid.insisting("object file list", "substitute", old=b"genuine", new=b"planted"):
+        grid.must("oak", f"{PLAIN} --name before /bin/true; cd $(mktemp -d); touch genuine\n"
+                         f"{PLAIN} --name retried --after before-1 /bin/sh -c 'ls . genuine; exit 1'")
+        spend_the_night(grid, nights, "retried-1")
+    grid.poll(lambda: grid.query("oak", "job show retried-1")["state"] == "failed", "oak has adopted the run")
+    grid.must(HOST, "infinity host resume")
+    log = grid.must("oak", "infinity job retry retried-1; ! infinity job wait retried-1; infinity job log retried-1")
+    assert log.count(".:") == 2 and "planted" not in log, log
 
 
 def bill_more_than_the_voucher(grid, nights):
@@ -368,6 +381,7 @@ def collect_vouchers(grid, nights):
     def count_leases():
         return grid.read_log(LIAR).count("lie: reply standby.sync/error=NotFound")
 
+    await_settled(grid)
     nights.begin()
     with grid.insisting("reply standby.sync", "error=NotFound"):
         grid.must("oak", f"{PLAIN} --name forgotten /bin/true")
@@ -391,7 +405,7 @@ def standby_guards(grid):
     nights = Nights(grid, "oak", LIAR)
     plant_secret(grid, "/tmp/private")
     grid.must("oak", f"mkdir {PROJECT}; printf {DECOY} >{PROJECT}/file")
-    run_cases(grid, nights, [add_a_run_to_another_job, name_another_file_as_an_input, bill_more_than_the_voucher,
-                             collect_vouchers, withhold_the_runs])
+    run_cases(grid, nights, [add_a_run_to_another_job, name_another_file_as_an_input, add_an_input_to_a_retry,
+                             bill_more_than_the_voucher, collect_vouchers, withhold_the_runs])
     remove_secret(grid)
     nights.end()
