@@ -3,6 +3,7 @@
 
 usage: test-standby.py BUILD-DIR [CASE…]"""
 
+import json
 import os
 import signal
 import sys
@@ -14,6 +15,7 @@ from standby_grid import (HOSTS, STANDBY, await_hosted, await_state, await_state
                           describe, end_night, list_hosted, list_leased, read_log, run, set_paused, switch_off, switch_on,
                           wake_to_paused_hosts)
 
+SPARE = "yew"
 SUM_RANKS = """#include <mpi.h>
 #include <stdio.h>
 int scale (int value);
@@ -390,6 +392,29 @@ def retries_get_current_files(grid):
     end_night(grid)
 
 
+def ambiguous_name_stays_excluded(grid):
+    """A node's name becomes ambiguous when another node joins whose id starts with it."""
+    second = "export INFINITY_HOME=/tmp/second"
+    late_id = json.loads(grid.type(f"{second}; infinity grid create other >&2; infinity status --json", "ash"))["id"]
+    grid.type(f"{second}; infinity grid leave", "ash")
+    name = late_id[:12]
+    token = grid.type("infinity grid invite").split()[0]
+    grid.type(f"infinity host set --slots 2; infinity grid join {token} --node-name {name}; infinity host pause", SPARE)
+    poll(lambda: name in grid.type("infinity peers"), lambda: grid.query("peers"))
+    spare_id = grid.query("status", SPARE)["id"]
+    begin_evening(grid, spare_id)
+    grid.type(f"infinity submit --name secret --exclude {name} true; infinity submit --name public true")
+    await_value(lambda: [held["jobs"] for held in grid.query("host show", SPARE)["held-jobs"]], [1])
+    token = grid.type("infinity grid invite").split()[0]
+    grid.type(f"{second}; infinity grid join {token} --node-name late; infinity daemon stop", "ash")
+    assert "matches several nodes" in grid.type(f"infinity submit --exclude {name} true 2>&1 || true")
+    expect([(need["job"], need["reason"]) for need in describe(grid)["needs"]], [("secret-1", "excluded")])
+    grid.type("infinity job cancel secret-1 public-1")
+    await_value(lambda: grid.query("credits")["escrowed"], 0)
+    grid.type("infinity daemon stop", SPARE)
+    end_night(grid)
+
+
 def needs_are_named(grid):
     def await_needs(expected):
         await_value(lambda: {need["job"]: need["reason"] for need in describe(grid)["needs"]}, expected)
@@ -529,4 +554,5 @@ if __name__ == "__main__":
          "return": [commands_reach_its_jobs, older_files_are_named, retries_get_current_files,
                     cancelled_while_offline, running_job_is_cancelled_offline],
          "visits": [short_returns, its_job_can_be_extended, withdrawal_changes_the_advice],
-         "faults": [hosts_fail_at_night, standby_is_lost, standby_is_full, both_sides_run]})
+         "faults": [hosts_fail_at_night, standby_is_lost, standby_is_full, both_sides_run,
+                    ambiguous_name_stays_excluded]})

@@ -130,11 +130,29 @@ count_named (InfQueueSurvey *self, char **names, const InfPeerId *id)
   return n;
 }
 
+/* A name that has become ambiguous no longer says which node the user distrusts. */
+static bool
+has_ambiguous_name (InfQueueSurvey *self, char **names)
+{
+  InfGossip *gossip = inf_job_queue_get_context (self->queue)->gossip;
+
+  for (; *names; names++)
+    {
+      g_autoptr (GError) error = NULL;
+      InfPeerId named;
+
+      if (!inf_node_name_resolve (inf_gossip_get_membership (gossip), *names, &named, &error)
+          && !inf_error_is_not_found (error))
+        return true;
+    }
+  return false;
+}
+
 /* A standby gets the job's files, so it must be a node that the user trusts with them. */
 static bool
 may_hold (InfQueueSurvey *self, const InfJobSpec *spec, const InfPeerId *standby, bool is_named)
 {
-  if (count_named (self, spec->excluded, standby) > 0)
+  if (count_named (self, spec->excluded, standby) > 0 || has_ambiguous_name (self, spec->excluded))
     return false;
   return is_named || !spec->hosts[0] || count_named (self, spec->hosts, standby) > 0;
 }
