@@ -332,6 +332,31 @@ def its_job_can_be_extended(grid):
     end_night(grid)
 
 
+def extension_waits_for_the_balance(grid):
+    """A standby that has restarted must look up oak's balance, and a stopped node slows that down."""
+    begin_evening(grid)
+    submit_held(grid, "patient", [1])
+    await_state(grid, "ready")
+    grid.type("infinity disconnect --stop")
+    set_paused(grid, False, ["ash"])
+    held = grid.await_held(1, "ash")
+    grid.type("infinity connect")
+    await_states(grid, {"patient-1": "running"})
+    await_state(grid, "ready")
+    grid.control("kill", STANDBY)
+    daemon = grid.daemon_pid("fir")
+    os.kill(daemon, signal.SIGSTOP)
+    try:
+        grid.control("boot", STANDBY)
+        grid.type("infinity host start", STANDBY)
+        grid.type("infinity job extend patient-1 30s")
+    finally:
+        os.kill(daemon, signal.SIGCONT)
+    grid.release(held)
+    await_states(grid, all_done("patient-1"))
+    end_night(grid)
+
+
 def older_files_are_named(grid):
     begin_evening(grid)
     submit_rows(grid, "first", [1])
@@ -553,6 +578,6 @@ if __name__ == "__main__":
                    serial_array_keeps_its_folder],
          "return": [commands_reach_its_jobs, older_files_are_named, retries_get_current_files,
                     cancelled_while_offline, running_job_is_cancelled_offline],
-         "visits": [short_returns, its_job_can_be_extended, withdrawal_changes_the_advice],
+         "visits": [short_returns, its_job_can_be_extended, withdrawal_changes_the_advice, extension_waits_for_the_balance],
          "faults": [hosts_fail_at_night, standby_is_lost, standby_is_full, both_sides_run,
                     ambiguous_name_stays_excluded]})

@@ -105,17 +105,24 @@ inf_guest_account_get_expiry_unix_us (const InfGuestAccount *self)
   return self->next_lease ? inf_lease_get_terms (self->next_lease)->signed_unix_us + OFFER_US : 0;
 }
 
-/* Returns whether the guest has the credits that it has prepaid. @price_ucredits is as for
- * inf_balance_checker_poll(). */
+/* Checks that the guest has the credits that it has prepaid, like inf_balance_checker_poll(). */
+InfBalanceVerdict
+inf_guest_account_poll (const InfGuestAccount *self, guint64 price_ucredits, bool is_starting)
+{
+  if (!self->lease || g_get_real_time () >= inf_guest_account_get_expiry_unix_us (self))
+    return INF_BALANCE_REFUSED;
+  if (inf_guest_account_get_funds (self).prepaid_ucredits == 0)
+    return INF_BALANCE_ACCEPTED;
+  return inf_balance_checker_poll (self->context->balances, &self->guest, MAX (price_ucredits, 1),
+                                   is_starting, NULL);
+}
+
+/* Likewise. While the verdict is pending, work may go on but not start. */
 bool
 inf_guest_account_is_covered (const InfGuestAccount *self, guint64 price_ucredits, bool is_starting)
 {
-  if (!self->lease || g_get_real_time () >= inf_guest_account_get_expiry_unix_us (self))
-    return false;
-  if (inf_guest_account_get_funds (self).prepaid_ucredits == 0)
-    return true;
-  InfBalanceVerdict verdict = inf_balance_checker_poll (self->context->balances, &self->guest,
-                                                        MAX (price_ucredits, 1), is_starting, NULL);
+  InfBalanceVerdict verdict = inf_guest_account_poll (self, price_ucredits, is_starting);
+
   return is_starting ? verdict == INF_BALANCE_ACCEPTED : verdict != INF_BALANCE_REFUSED;
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "discovery/rpc/inf-rpc.h"
+#include "grid/credits/inf-balance-checker.h"
 #include "grid/credits/inf-standby-lease.h"
 #include "grid/inf-job-context.h"
 
@@ -30,6 +31,8 @@ gboolean inf_guest_account_grant (InfGuestAccount *self, const InfPublicKey *key
 gboolean inf_guest_account_pay (InfGuestAccount *self, GBytes *voucher, GError **error);
 InfStandbyFunds inf_guest_account_get_funds (const InfGuestAccount *self);
 gint64 inf_guest_account_get_expiry_unix_us (const InfGuestAccount *self);
+InfBalanceVerdict inf_guest_account_poll (const InfGuestAccount *self, guint64 price_ucredits,
+                                          bool is_starting);
 bool inf_guest_account_is_covered (const InfGuestAccount *self, guint64 price_ucredits,
                                    bool is_starting);
 

@@ -676,6 +676,21 @@ serve_runs (InfGuest *self, InfRpcCall *call)
   inf_rpc_return (call, &reply);
 }
 
+static void serve_extend (InfGuest *self, InfRpcCall *call);
+
+/* @pair: (transfer full): the guest and its call */
+static void
+retry_extend (gpointer pair)
+{
+  g_autofree gpointer *items = pair;
+  g_autoptr (InfGuest) self = items[0];
+
+  if (self->is_stopped)
+    inf_rpc_return_new_error (items[1], INF_ERROR_BUSY, "your standby is stopping; try again");
+  else
+    serve_extend (self, items[1]);
+}
+
 static void
 serve_extend (InfGuest *self, InfRpcCall *call)
 {
@@ -689,8 +704,17 @@ serve_extend (InfGuest *self, InfRpcCall *call)
       if (memcmp (name->id, request->lease_id, sizeof name->id) != 0)
         continue;
       /* The host checks only this node's balance. */
-      if (inf_guest_account_is_covered (&self->account, self->terms.price_ucredits, true))
+      InfBalanceVerdict verdict
+          = inf_guest_account_poll (&self->account, self->terms.price_ucredits, true);
+      if (verdict == INF_BALANCE_ACCEPTED)
         inf_guest_extension_serve (self->services.context, self->account.lease, name, call);
+      else if (verdict == INF_BALANCE_PENDING)
+        {
+          gpointer pair[] = { g_object_ref (self), call };
+
+          inf_balance_checker_wait (self->services.context->balances, retry_extend,
+                                    g_memdup2 (pair, sizeof pair));
+        }
       else
         inf_rpc_return_new_error (call, INF_ERROR_NO_CREDITS,
                                   "your standby pays for this attempt, and cannot confirm that you "
