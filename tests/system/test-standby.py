@@ -440,6 +440,20 @@ def ambiguous_name_stays_excluded(grid):
     end_night(grid)
 
 
+def each_stage_gets_the_standby(grid):
+    """The submitter itself ends the standby's lease after each stage."""
+    begin_evening(grid)
+    for number in numbers(1, 4):
+        grid.type(f"infinity submit --name gate --exclude {STANDBY} true;"
+                  f"infinity submit --name stage --after afterany:gate-{number} true")
+    for number in numbers(1, 4):
+        grid.type(f"infinity job cancel gate-{number}")
+        await_value(lambda: len(grid.query("host show", STANDBY)["held-jobs"]), 1)
+        grid.type(f"infinity job cancel stage-{number}")
+        await_value(lambda: grid.query("credits")["escrowed"], 0)
+    end_night(grid)
+
+
 def needs_are_named(grid):
     def await_needs(expected):
         await_value(lambda: {need["job"]: need["reason"] for need in describe(grid)["needs"]}, expected)
@@ -578,6 +592,7 @@ if __name__ == "__main__":
                    serial_array_keeps_its_folder],
          "return": [commands_reach_its_jobs, older_files_are_named, retries_get_current_files,
                     cancelled_while_offline, running_job_is_cancelled_offline],
-         "visits": [short_returns, its_job_can_be_extended, withdrawal_changes_the_advice, extension_waits_for_the_balance],
+         "visits": [short_returns, its_job_can_be_extended, withdrawal_changes_the_advice,
+                    each_stage_gets_the_standby, extension_waits_for_the_balance],
          "faults": [hosts_fail_at_night, standby_is_lost, standby_is_full, both_sides_run,
                     ambiguous_name_stays_excluded]})

@@ -470,18 +470,35 @@ inf_queue_survey_update (InfQueueSurvey *self, const InfSurveyRules *rules)
     inf_folder_watch_clear (self->folders);
 }
 
+/* @jobs: a set of #InfSurveyedJob */
+static bool
+waits_for_any (InfQueueSurvey *self, const InfJob *job, GHashTable *jobs)
+{
+  for (char **item = job->spec->after; job->stage == INF_JOB_STAGE_HELD && *item; item++)
+    if (g_hash_table_contains (jobs,
+                               inf_queue_survey_lookup (self, inf_dependency_get_job (*item))))
+      return true;
+  return false;
+}
+
 /* Counts the wanted jobs that @standby may hold. @is_named is as in #InfSurveyRules. */
 guint
 inf_queue_survey_count_allowed (InfQueueSurvey *self, const InfPeerId *standby, bool is_named)
 {
+  g_autoptr (GHashTable) barred = g_hash_table_new (NULL, NULL);
   guint n = 0;
 
+  /* Each job comes after its dependencies. */
   for (guint i = 0; i < self->jobs->len; i++)
     {
-      const InfSurveyedJob *surveyed = self->jobs->pdata[i];
+      InfSurveyedJob *surveyed = self->jobs->pdata[i];
 
-      if (inf_surveyed_job_is_wanted (surveyed)
-          && may_hold (self, surveyed->job->spec, standby, is_named))
+      if (surveyed->is_ending)
+        continue;
+      if (!may_hold (self, surveyed->job->spec, standby, is_named)
+          || waits_for_any (self, surveyed->job, barred))
+        g_hash_table_add (barred, surveyed);
+      else if (inf_surveyed_job_is_wanted (surveyed))
         n++;
     }
   return n;

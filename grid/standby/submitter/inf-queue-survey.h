@@ -37,6 +37,7 @@ typedef struct
  * @is_ending: it will start no more runs, so no standby needs it
  * @is_changing: it has no state that could be copied, but soon will. Its last copy stays
  * @is_due: it has been copied before or has not just started, so it is worth copying
+ * @has_had_choice: whether a standby has been looked for on its behalf
  * @draft_stamp: of the files of a held job
  * @announcements: batch number → #InfAnnouncement
  * @n_unannounced: counts the commits that could not wait for the standby
@@ -52,6 +53,7 @@ typedef struct
   bool is_changing;
   bool is_due;
   bool has_dependents;
+  bool has_had_choice;
   InfStamp stamp;
   guint64 draft_stamp;
   GHashTable *announcements;

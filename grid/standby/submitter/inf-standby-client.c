@@ -38,7 +38,7 @@
 #define MAX_FAILED_HANDBACKS 20 /* with errors that may pass */
 #define AVOID_US (5 * G_TIME_SPAN_MINUTE)
 /* A standby can end its lease and bill nothing, but claim the voucher later. So it gets only this
- * many fresh starts in a day, unless the user adds a job. */
+ * many fresh starts in a day, unless another job comes to need a standby. */
 #define MAX_FIRST_LEASES 3
 #define MAX_RELEASE_WAIT_US (5 * G_TIME_SPAN_SECOND)
 #define MAX_ANNOUNCEMENT_US (30 * G_TIME_SPAN_SECOND)
@@ -525,6 +525,25 @@ on_chosen (GObject *source, GAsyncResult *result, gpointer user_data)
                             self->step, on_first_paid, self);
 }
 
+/* Each job resets the count once after its release, because this node itself may end a lease
+ * between two jobs. */
+static void
+note_new_jobs (InfStandbyClient *self)
+{
+  const GPtrArray *jobs = self->copier->survey->jobs;
+
+  for (guint i = 0; i < jobs->len; i++)
+    {
+      InfSurveyedJob *surveyed = jobs->pdata[i];
+
+      if (surveyed->has_had_choice || !inf_surveyed_job_is_wanted (surveyed)
+          || surveyed->job->stage == INF_JOB_STAGE_HELD)
+        continue;
+      surveyed->has_had_choice = true;
+      g_hash_table_remove_all (self->first_leases);
+    }
+}
+
 static void
 choose (InfStandbyClient *self)
 {
@@ -538,6 +557,7 @@ choose (InfStandbyClient *self)
       self->refusal = INF_NEED_NONE;
       return;
     }
+  note_new_jobs (self);
   for (guint i = 0; i < peers->len; i++)
     {
       const InfPeerInfo *info = peers->pdata[i];
@@ -852,9 +872,6 @@ on_job_activated (InfJobQueue *queue, InfActiveJob *active, InfStandbyClient *se
     g_signal_connect_object (array, "delays-commit", G_CALLBACK (on_commit), self, 0);
   if (active->job->submitted_unix_us > self->away.unix_us)
     inf_away_report_clear (&self->away);
-  /* A standby can make this node activate a job that it has had. */
-  if (!g_hash_table_contains (self->job_ids, active->job->id_text))
-    g_hash_table_remove_all (self->first_leases);
   wake (self);
 }
 
