@@ -6,11 +6,14 @@
 #include "grid/submit/run/inf-log-answer.h"
 #include "grid/submit/task/inf-task-pager.h"
 
+/* So many finished arrays can be read at once without loading them again for each page. */
+#define MAX_PAGERS 4
+
 struct _InfTaskBrowser
 {
   InfJobQueue *owner;
-  InfTaskPager *last_tasks; /* of a finished array, which clients read in many pages; or NULL */
-  InfStepTable *last_steps; /* likewise, of a finished workflow */
+  GQueue pagers;            /* of InfTaskPager; the first was used last */
+  InfStepTable *last_steps; /* of a finished workflow, which clients read in many pages; or NULL */
 };
 
 InfTaskBrowser *
@@ -32,7 +35,7 @@ inf_task_browser_free (InfTaskBrowser *self)
 void
 inf_task_browser_clear_cache (InfTaskBrowser *self)
 {
-  g_clear_pointer (&self->last_tasks, inf_task_pager_free);
+  g_queue_clear_full (&self->pagers, (GDestroyNotify)inf_task_pager_free);
   g_clear_pointer (&self->last_steps, inf_step_table_free);
 }
 
@@ -44,6 +47,25 @@ typedef struct
   InfTaskTable *table;
   const InfTaskRow **rows;
 } Tasks;
+
+/* Returns: (transfer none) (nullable): the pager of the finished array @job, until the next call */
+static InfTaskPager *
+get_pager (InfTaskBrowser *self, InfJob *job, GError **error)
+{
+  GList *link = self->pagers.head;
+
+  while (link && !inf_task_pager_is_of_job (link->data, job))
+    link = link->next;
+  InfTaskPager *pager
+      = link ? link->data : inf_task_pager_new (inf_job_queue_get_store (self->owner), job, error);
+  if (!pager)
+    return NULL;
+  g_queue_remove (&self->pagers, pager);
+  g_queue_push_head (&self->pagers, pager);
+  if (self->pagers.length > MAX_PAGERS)
+    inf_task_pager_free (g_queue_pop_tail (&self->pagers));
+  return pager;
+}
 
 static gboolean
 open_tasks (InfTaskBrowser *self, InfJob *job, Tasks *tasks, GError **error)
@@ -64,12 +86,7 @@ open_tasks (InfTaskBrowser *self, InfJob *job, Tasks *tasks, GError **error)
       inf_array_show_reports (array, tasks->rows);
       return TRUE;
     }
-  if (!self->last_tasks || !inf_task_pager_is_of_job (self->last_tasks, job))
-    {
-      g_clear_pointer (&self->last_tasks, inf_task_pager_free);
-      self->last_tasks = inf_task_pager_new (inf_job_queue_get_store (self->owner), job, error);
-    }
-  tasks->pager = self->last_tasks;
+  tasks->pager = get_pager (self, job, error);
   return tasks->pager != NULL;
 }
 

@@ -4,11 +4,14 @@
  * first pass also counts the states in all parts. A query then loads only those that it returns. */
 
 #define N_STATES (INF_ARRAY_TASK_CANCELLED + 1)
+/* So many readers can be in different parts without evicting each other's. */
+#define MAX_LOADED_PARTS 4
 
 typedef struct
 {
   guint32 first_index;
   guint n_in_state[N_STATES];
+  InfTaskTable *table; /* NULL unless it is loaded */
 } Part;
 
 struct InfTaskPager
@@ -17,8 +20,7 @@ struct InfTaskPager
   InfJob *job;
   Part *parts;
   guint n_parts;
-  InfTaskTable *table; /* the part @loaded; NULL after an error */
-  guint loaded;
+  GQueue loaded; /* of Part; the first was used last */
 };
 
 InfTaskPager *
@@ -33,25 +35,35 @@ inf_task_pager_new (InfJobStore *store, InfJob *job, GError **error)
   self->store = inf_job_store_ref (store);
   self->job = inf_record_ref (job);
   self->n_parts = (n_tasks + INF_TASK_PAGER_PART_SIZE - 1) / INF_TASK_PAGER_PART_SIZE;
-  self->parts = g_new0 (Part, self->n_parts);
+  self->parts = g_new0 (Part, MAX (self->n_parts, 1));
   for (guint i = 0; i < self->n_parts; i++)
     self->parts[i].first_index
         = g_array_index (range.indices, guint32, i * INF_TASK_PAGER_PART_SIZE);
   inf_array_range_clear (&range);
 
   g_autofree guint8 *states = g_malloc (n_tasks);
-  self->table = inf_task_table_load_part (store, job, 0, INF_TASK_PAGER_PART_SIZE, states, error);
-  if (!self->table)
+  self->parts[0].table
+      = inf_task_table_load_part (store, job, 0, INF_TASK_PAGER_PART_SIZE, states, error);
+  if (!self->parts[0].table)
     return NULL;
+  g_queue_push_head (&self->loaded, &self->parts[0]);
   for (guint i = 0; i < n_tasks; i++)
     self->parts[i / INF_TASK_PAGER_PART_SIZE].n_in_state[states[i]]++;
   return g_steal_pointer (&self);
 }
 
+static void
+unload (InfTaskPager *self, Part *part)
+{
+  g_queue_remove (&self->loaded, part);
+  g_clear_pointer (&part->table, inf_task_table_free);
+}
+
 void
 inf_task_pager_free (InfTaskPager *self)
 {
-  g_clear_pointer (&self->table, inf_task_table_free);
+  while (!g_queue_is_empty (&self->loaded))
+    unload (self, g_queue_peek_head (&self->loaded));
   inf_job_store_unref (self->store);
   inf_record_unref (self->job);
   g_free (self->parts);
@@ -64,16 +76,28 @@ inf_task_pager_is_of_job (const InfTaskPager *self, const InfJob *job)
   return g_str_equal (self->job->id_text, job->id_text);
 }
 
-static bool
+/* Returns: (transfer none) (nullable): the tasks of the part, until the next call */
+static InfTaskTable *
 load_part (InfTaskPager *self, guint number, GError **error)
 {
-  if (self->table && self->loaded == number)
-    return true;
-  g_clear_pointer (&self->table, inf_task_table_free);
-  self->table = inf_task_table_load_part (self->store, self->job, number * INF_TASK_PAGER_PART_SIZE,
-                                          INF_TASK_PAGER_PART_SIZE, NULL, error);
-  self->loaded = number;
-  return self->table != NULL;
+  Part *part = &self->parts[number];
+
+  if (!part->table)
+    {
+      /* A reader that moves on is done with the part before, so one reader needs only one part. */
+      if (number > 0)
+        unload (self, part - 1);
+      if (self->loaded.length == MAX_LOADED_PARTS)
+        unload (self, g_queue_peek_tail (&self->loaded));
+      part->table
+          = inf_task_table_load_part (self->store, self->job, number * INF_TASK_PAGER_PART_SIZE,
+                                      INF_TASK_PAGER_PART_SIZE, NULL, error);
+    }
+  if (!part->table)
+    return NULL;
+  g_queue_remove (&self->loaded, part);
+  g_queue_push_head (&self->loaded, part);
+  return part->table;
 }
 
 static guint
@@ -100,10 +124,12 @@ inf_task_pager_query (InfTaskPager *self, InfTaskQuery *query, GError **error)
 
       if (is_needed)
         {
-          if (!load_part (self, i, error))
+          InfTaskTable *table = load_part (self, i, error);
+
+          if (!table)
             return false;
-          g_autofree const InfTaskRow **rows = inf_task_table_list_rows (self->table);
-          inf_task_table_query (self->table, rows, query);
+          g_autofree const InfTaskRow **rows = inf_task_table_list_rows (table);
+          inf_task_table_query (table, rows, query);
         }
       query->n_matching = n_after;
     }
@@ -120,8 +146,8 @@ inf_task_pager_find (InfTaskPager *self, guint index, GError **error)
 
   while (number > 0 && self->parts[number].first_index > index)
     number--;
-  if (!load_part (self, number, error)
-      || !inf_task_table_find (self->table, index, &position, error))
+  InfTaskTable *table = load_part (self, number, error);
+  if (!table || !inf_task_table_find (table, index, &position, error))
     return NULL;
-  return &self->table->rows[position];
+  return &table->rows[position];
 }

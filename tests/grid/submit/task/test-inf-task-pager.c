@@ -143,6 +143,24 @@ test_finds_a_task (Fixture *f, gconstpointer data)
   g_assert_error (error, INF_ERROR, INF_ERROR_NOT_FOUND);
 }
 
+/* A part that was loaded again would show the later commit. */
+static void
+test_two_readers_keep_their_parts (Fixture *f, gconstpointer data)
+{
+  g_autoptr (InfTaskPager) pager = inf_task_pager_new (f->store, f->array, NULL);
+  const guint indices[] = { 1, (4 * PART) + 1 };
+
+  for (guint i = 0; i < G_N_ELEMENTS (indices); i++)
+    g_assert_cmpint (inf_task_pager_find (pager, indices[i], NULL)->state, !=,
+                     INF_ARRAY_TASK_CANCELLED);
+  commit (f, 1, INF_ARRAY_TASK_CANCELLED);
+  for (guint i = 0; i < G_N_ELEMENTS (indices); i++)
+    g_assert_cmpint (inf_task_pager_find (pager, indices[i], NULL)->state, !=,
+                     INF_ARRAY_TASK_CANCELLED);
+  g_assert_cmpint (inf_task_pager_find (pager, (2 * PART) + 1, NULL)->state, ==,
+                   INF_ARRAY_TASK_CANCELLED);
+}
+
 static void
 test_missing_values (Fixture *f, gconstpointer data)
 {
@@ -166,5 +184,6 @@ main (int argc, char **argv)
   ADD ("cancelled-retry", test_cancelled_retry);
   ADD ("find", test_finds_a_task);
   ADD ("missing-values", test_missing_values);
+  ADD ("two-readers", test_two_readers_keep_their_parts);
   return g_test_run ();
 }
