@@ -3,6 +3,7 @@
 #include "common/inf-dir.h"
 #include "common/inf-error.h"
 #include "common/inf-hint.h"
+#include "grid/submit/inputs/inf-answer-file.h"
 #include "libinfinity/spec/inf-job-file.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-project-folder.h"
@@ -12,7 +13,7 @@
 #include <sys/stat.h>
 
 #define DIR_NAME "approvals"
-#define GROUP "Project"
+#define GROUP INF_ANSWER_FILE_GROUP
 #define NAME_LENGTH 16
 /* The answers for all projects are saved like those of a project with this path. */
 #define ALL_PROJECTS ""
@@ -63,37 +64,18 @@ has_value (GKeyFile *keys, const char *key, const char *value)
   return g_strcmp0 (found, value) == 0;
 }
 
-static char **
-get_paths (GKeyFile *keys, const char *key)
-{
-  return g_key_file_get_string_list (keys, GROUP, key, NULL, NULL) ?: g_new0 (char *, 1);
-}
-
-static void
-remove_path (GKeyFile *keys, const char *key, const char *path)
-{
-  g_auto (GStrv) old = get_paths (keys, key);
-  g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
-
-  for (char **other = old; *other; other++)
-    if (!g_str_equal (*other, path))
-      g_strv_builder_add (builder, *other);
-  g_auto (GStrv) paths = g_strv_builder_end (builder);
-  g_key_file_set_string_list (keys, GROUP, key, (const char *const *)paths, g_strv_length (paths));
-}
-
 /* An approved path covers all that is below it, but the user has seen only one file there. */
 static void
-withdraw_replaced_files (GKeyFile *keys)
+withdraw_replaced_files (InfAnswerFile *keys)
 {
   static const char *const lists[]
       = { "Inputs", "Software", "ReportedSoftware", "Private", "Files" };
-  g_auto (GStrv) files = get_paths (keys, "Files");
+  g_auto (GStrv) files = inf_answer_file_list (keys, "Files");
 
   for (char **path = files; *path; path++)
     if (g_file_test (*path, G_FILE_TEST_IS_DIR))
       for (guint i = 0; i < G_N_ELEMENTS (lists); i++)
-        remove_path (keys, lists[i], *path);
+        inf_answer_file_remove (keys, lists[i], *path);
 }
 
 /* In a folder such as Downloads, a job file of the same name may be somebody else's. */
@@ -123,41 +105,31 @@ identify (const char *project)
 }
 
 /* A damaged file approves nothing, so the user is asked again. */
-static GKeyFile *
+static InfAnswerFile *
 read_keys (const char *file, const char *project)
 {
   g_autofree char *identity = identify (project);
-  GKeyFile *keys = g_key_file_new ();
+  GKeyFile *values = g_key_file_new ();
 
-  if (g_key_file_load_from_file (keys, file, G_KEY_FILE_NONE, NULL)
-      && has_value (keys, "Path", project) && has_value (keys, "Identity", identity))
+  if (!g_key_file_load_from_file (values, file, G_KEY_FILE_NONE, NULL)
+      || !has_value (values, "Path", project) || !has_value (values, "Identity", identity))
     {
-      withdraw_replaced_files (keys);
-      return keys;
+      g_key_file_unref (values);
+      values = g_key_file_new ();
+      g_key_file_set_string (values, GROUP, "Path", project);
+      g_key_file_set_string (values, GROUP, "Identity", identity);
     }
-  g_key_file_unref (keys);
-  keys = g_key_file_new ();
-  g_key_file_set_string (keys, GROUP, "Path", project);
-  g_key_file_set_string (keys, GROUP, "Identity", identity);
+  InfAnswerFile *keys = inf_answer_file_new (values);
+  withdraw_replaced_files (keys);
   return keys;
-}
-
-static gboolean
-write_keys (GKeyFile *keys, const char *file, GError **error)
-{
-  g_autofree char *dir = g_path_get_dirname (file);
-
-  if (g_mkdir_with_parents (dir, 0700) != 0)
-    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", dir);
-  return g_key_file_save_to_file (keys, file, error);
 }
 
 /* Returns: (transfer full): the paths in the list @key of a project, and of all projects */
 static char **
-join_paths (GKeyFile *keys, GKeyFile *shared_keys, const char *key)
+join_paths (InfAnswerFile *keys, InfAnswerFile *shared_keys, const char *key)
 {
-  g_auto (GStrv) own = get_paths (keys, key);
-  g_auto (GStrv) shared = get_paths (shared_keys, key);
+  g_auto (GStrv) own = inf_answer_file_list (keys, key);
+  g_auto (GStrv) shared = inf_answer_file_list (shared_keys, key);
   g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
 
   g_strv_builder_addv (builder, (const char **)own);
@@ -173,18 +145,18 @@ inf_approvals_load (const char *state_dir, const char *project)
   InfApprovals *self = g_new (InfApprovals, 1);
 
   self->file = dup_file (state_dir, saved);
-  g_autoptr (GKeyFile) keys = read_keys (self->file, saved);
-  self->was_sent = g_key_file_get_boolean (keys, GROUP, "Sent", NULL);
-  self->inputs = get_paths (keys, "Inputs");
-  self->software = get_paths (keys, "Software");
-  self->reported_inputs = get_paths (keys, "ReportedInputs");
-  self->reported_software = get_paths (keys, "ReportedSoftware");
-  self->left_out_guesses = get_paths (keys, "LeftOutGuesses");
-  self->destinations = get_paths (keys, "Destinations");
+  g_autoptr (InfAnswerFile) keys = read_keys (self->file, saved);
+  self->was_sent = g_key_file_get_boolean (inf_answer_file_get_keys (keys), GROUP, "Sent", NULL);
+  self->inputs = inf_answer_file_list (keys, "Inputs");
+  self->software = inf_answer_file_list (keys, "Software");
+  self->reported_inputs = inf_answer_file_list (keys, "ReportedInputs");
+  self->reported_software = inf_answer_file_list (keys, "ReportedSoftware");
+  self->left_out_guesses = inf_answer_file_list (keys, "LeftOutGuesses");
+  self->destinations = inf_answer_file_list (keys, "Destinations");
 
   g_autofree char *shared_file = dup_file (state_dir, ALL_PROJECTS);
-  g_autoptr (GKeyFile) shared_keys = read_keys (shared_file, ALL_PROJECTS);
-  self->installations = get_paths (shared_keys, "Software");
+  g_autoptr (InfAnswerFile) shared_keys = read_keys (shared_file, ALL_PROJECTS);
+  self->installations = inf_answer_file_list (shared_keys, "Software");
   self->sent = join_paths (keys, shared_keys, "Private");
   self->left_out = join_paths (keys, shared_keys, "LeftOut");
   return self;
@@ -206,20 +178,6 @@ inf_approvals_free (InfApprovals *self)
   g_free (self);
 }
 
-static void
-add_path (GKeyFile *keys, const char *key, const char *path)
-{
-  g_auto (GStrv) old = get_paths (keys, key);
-  g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
-
-  if (g_strv_contains ((const char *const *)old, path))
-    return;
-  g_strv_builder_addv (builder, (const char **)old);
-  g_strv_builder_add (builder, path);
-  g_auto (GStrv) paths = g_strv_builder_end (builder);
-  g_key_file_set_string_list (keys, GROUP, key, (const char *const *)paths, g_strv_length (paths));
-}
-
 static const char *
 choose_list (const InfOfferView *offer)
 {
@@ -233,27 +191,27 @@ choose_list (const InfOfferView *offer)
 }
 
 static void
-add_answer (GKeyFile *keys, const InfOfferView *offer)
+add_answer (InfAnswerFile *keys, const InfOfferView *offer)
 {
   gboolean may_be_missing
       = offer->kind == INF_OFFER_VARIABLE || offer->kind == INF_OFFER_DESTINATION;
 
   if (inf_offer_view_is_private (offer))
-    remove_path (keys, offer->is_left_out ? "Private" : "LeftOut", offer->path);
+    inf_answer_file_remove (keys, offer->is_left_out ? "Private" : "LeftOut", offer->path);
   if (offer->is_left_out)
-    remove_path (keys, "Inputs", offer->path);
+    inf_answer_file_remove (keys, "Inputs", offer->path);
   else if (g_str_equal (choose_list (offer), "Inputs"))
-    remove_path (keys, "LeftOut", offer->path);
-  remove_path (keys, "LeftOutGuesses", offer->path);
-  add_path (keys, choose_list (offer), offer->path);
+    inf_answer_file_remove (keys, "LeftOut", offer->path);
+  inf_answer_file_remove (keys, "LeftOutGuesses", offer->path);
+  inf_answer_file_add (keys, choose_list (offer), offer->path);
   if (!may_be_missing && !g_file_test (offer->path, G_FILE_TEST_IS_DIR))
-    add_path (keys, "Files", offer->path);
+    inf_answer_file_add (keys, "Files", offer->path);
   if (offer->kind == INF_OFFER_REPORTED && g_path_is_absolute (offer->source))
-    add_path (keys, "ReportedInputs", offer->source);
+    inf_answer_file_add (keys, "ReportedInputs", offer->source);
   if (offer->kind == INF_OFFER_REPORTED_SOFTWARE)
-    add_path (keys, "ReportedSoftware", offer->path);
+    inf_answer_file_add (keys, "ReportedSoftware", offer->path);
   if (offer->kind == INF_OFFER_REPORTED_SOFTWARE && g_path_is_absolute (offer->source))
-    add_path (keys, "ReportedSoftware", offer->source);
+    inf_answer_file_add (keys, "ReportedSoftware", offer->source);
 }
 
 /* Saves those of @offers that belong in the file of @project. */
@@ -261,7 +219,7 @@ static gboolean
 add_answers (const char *state_dir, const char *project, const GPtrArray *offers, GError **error)
 {
   g_autofree char *file = dup_file (state_dir, project);
-  g_autoptr (GKeyFile) keys = read_keys (file, project);
+  g_autoptr (InfAnswerFile) keys = read_keys (file, project);
   gboolean has_changed = FALSE;
 
   for (guint i = 0; i < offers->len; i++)
@@ -273,7 +231,7 @@ add_answers (const char *state_dir, const char *project, const GPtrArray *offers
       add_answer (keys, offer);
       has_changed = TRUE;
     }
-  return !has_changed || write_keys (keys, file, error);
+  return !has_changed || inf_answer_file_save (keys, file, error);
 }
 
 /* @offers: (element-type InfOfferView): those that the user has answered */
@@ -300,11 +258,11 @@ static void
 list_answers (GPtrArray *places, const char *state_dir, const char *project)
 {
   g_autofree char *file = dup_file (state_dir, project);
-  g_autoptr (GKeyFile) keys = read_keys (file, project);
+  g_autoptr (InfAnswerFile) keys = read_keys (file, project);
 
   for (guint i = 0; i < G_N_ELEMENTS (answer_lists); i++)
     {
-      g_auto (GStrv) paths = get_paths (keys, answer_lists[i].key);
+      g_auto (GStrv) paths = inf_answer_file_list (keys, answer_lists[i].key);
 
       qsort (paths, g_strv_length (paths), sizeof *paths, inf_compare_strings);
       for (char **path = paths; *path; path++)
@@ -369,40 +327,36 @@ inf_approvals_list (const char *state_dir, const char *project)
 }
 
 static gboolean
-has_answer (GKeyFile *keys, const char *path)
+has_answer (InfAnswerFile *keys, const char *path)
 {
   for (guint i = 0; i < G_N_ELEMENTS (answer_lists); i++)
-    {
-      g_auto (GStrv) paths = get_paths (keys, answer_lists[i].key);
-
-      if (g_strv_contains ((const char *const *)paths, path))
-        return TRUE;
-    }
+    if (inf_answer_file_has (keys, answer_lists[i].key, path))
+      return TRUE;
   return FALSE;
 }
 
 /* Removes the paths that lead to @path from the list @key. */
 static void
-remove_aliases (GKeyFile *keys, const char *key, const char *path)
+remove_aliases (InfAnswerFile *keys, const char *key, const char *path)
 {
-  g_auto (GStrv) reported = get_paths (keys, key);
+  g_auto (GStrv) reported = inf_answer_file_list (keys, key);
 
   for (char **named = reported; *named; named++)
     {
       g_autofree char *real = inf_path_resolve (*named);
 
       if (g_str_equal (real, path))
-        remove_path (keys, key, *named);
+        inf_answer_file_remove (keys, key, *named);
     }
 }
 
 static void
-remove_answer (GKeyFile *keys, const char *path)
+remove_answer (InfAnswerFile *keys, const char *path)
 {
   for (guint i = 0; i < G_N_ELEMENTS (answer_lists); i++)
-    remove_path (keys, answer_lists[i].key, path);
-  remove_path (keys, "Files", path);
-  remove_path (keys, "ReportedSoftware", path);
+    inf_answer_file_remove (keys, answer_lists[i].key, path);
+  inf_answer_file_remove (keys, "Files", path);
+  inf_answer_file_remove (keys, "ReportedSoftware", path);
   /* Every later job would otherwise ask about what a host once named. */
   remove_aliases (keys, "ReportedInputs", path);
   remove_aliases (keys, "ReportedSoftware", path);
@@ -413,7 +367,7 @@ remove_answers (const char *state_dir, const char *project, const char *const *p
                 GError **error)
 {
   g_autofree char *file = dup_file (state_dir, project);
-  g_autoptr (GKeyFile) keys = read_keys (file, project);
+  g_autoptr (InfAnswerFile) keys = read_keys (file, project);
   gboolean has_changed = FALSE;
 
   for (; *paths; paths++)
@@ -423,7 +377,7 @@ remove_answers (const char *state_dir, const char *project, const char *const *p
       remove_answer (keys, *paths);
       has_changed = TRUE;
     }
-  return !has_changed || write_keys (keys, file, error);
+  return !has_changed || inf_answer_file_save (keys, file, error);
 }
 
 /**
@@ -441,8 +395,8 @@ inf_approvals_remove (const char *state_dir, const char *project, const char *co
   g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&lock);
   g_autofree char *file = dup_file (state_dir, saved);
   g_autofree char *shared_file = dup_file (state_dir, ALL_PROJECTS);
-  g_autoptr (GKeyFile) keys = read_keys (file, saved);
-  g_autoptr (GKeyFile) shared_keys = read_keys (shared_file, ALL_PROJECTS);
+  g_autoptr (InfAnswerFile) keys = read_keys (file, saved);
+  g_autoptr (InfAnswerFile) shared_keys = read_keys (shared_file, ALL_PROJECTS);
 
   for (const char *const *path = paths; *path; path++)
     if (!has_answer (keys, *path) && !has_answer (shared_keys, *path))
@@ -461,10 +415,10 @@ inf_approvals_mark_sent (const char *state_dir, const char *project, GError **er
   g_autofree char *saved = find_saved_path (state_dir, project);
   g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&lock);
   g_autofree char *file = dup_file (state_dir, saved);
-  g_autoptr (GKeyFile) keys = read_keys (file, saved);
+  g_autoptr (InfAnswerFile) keys = read_keys (file, saved);
 
-  if (g_key_file_get_boolean (keys, GROUP, "Sent", NULL))
+  if (g_key_file_get_boolean (inf_answer_file_get_keys (keys), GROUP, "Sent", NULL))
     return TRUE;
-  g_key_file_set_boolean (keys, GROUP, "Sent", TRUE);
-  return write_keys (keys, file, error);
+  g_key_file_set_boolean (inf_answer_file_get_keys (keys), GROUP, "Sent", TRUE);
+  return inf_answer_file_save (keys, file, error);
 }
