@@ -21,7 +21,7 @@
 /* While a job waits for credits. */
 #define CREDITS_PAUSE_US inf_clock_scale_timeout (3 * G_TIME_SPAN_SECOND)
 /* Scheduler runs over a long queue use at most 1/PAUSE_FACTOR of the main loop's time. */
-#define PAUSE_FACTOR 4
+#define PAUSE_FACTOR 10
 #define DEFAULT_DURATION_US (10 * G_TIME_SPAN_MINUTE)
 #define N_HISTORY_JOBS 50
 #define MAX_LAST_SAMPLES 64
