@@ -146,11 +146,17 @@ remove_max_time (void)
 }
 
 static void
-test_too_long (void)
+limit_max_time (void)
 {
   grid_must (grid, "elm", "host", "set", "--max-time", "30s", NULL);
   grid_assert_prints (grid, "await 'infinity run --dry-run /bin/true 2>&1 | grep -q too.large'",
                       "*");
+}
+
+static void
+test_too_long (void)
+{
+  limit_max_time ();
   EXPECT_REFUSAL (OPTIONS ("--time-limit", "61s"), "at most 30 s possible",
                   "infinity run --time-limit 30s ");
   grid_must (grid, "oak", "run", "--time-limit", "30s", payload, "try", NULL);
@@ -160,10 +166,10 @@ test_too_long (void)
 static void
 test_queued_job_gives_the_reason (void)
 {
-  grid_must (grid, "elm", "host", "set", "--max-time", "30s", NULL);
+  limit_max_time ();
   grid_assert_prints (grid,
                       "id=$(infinity submit -q --time-limit 61s /bin/true)\n"
-                      "await 'infinity jobs 2>/dev/null | grep -q \"queued.*30 s, but 61 s\"'\n"
+                      "await 'infinity jobs 2>/dev/null | grep -q \"queued.*at most 30 s\"'\n"
                       "infinity job cancel $id",
                       "Cancelled job *");
   remove_max_time ();
