@@ -6,7 +6,7 @@
 #include "grid/submit/run/inf-log-answer.h"
 #include "grid/submit/task/inf-task-pager.h"
 
-/* So many finished arrays can be read at once without loading them again for each page. */
+/* The number of finished arrays that can be read at once without reloading for each page. */
 #define MAX_PAGERS 4
 
 struct _InfTaskBrowser

@@ -4,7 +4,7 @@
  * first pass also counts the states in all parts. A query then loads only those that it returns. */
 
 #define N_STATES (INF_ARRAY_TASK_CANCELLED + 1)
-/* So many readers can be in different parts without evicting each other's. */
+/* The number of readers that can use different parts without evicting each other's. */
 #define MAX_LOADED_PARTS 4
 
 typedef struct

@@ -19,7 +19,7 @@ inf_task_query_count (InfTaskQuery *query, InfArrayTaskState state)
 }
 
 /* Counts those of the next @n_tasks that are outside the page whatever their states.
- * Returns: how many that are */
+ * Returns: their number */
 guint
 inf_task_query_skip (InfTaskQuery *query, guint n_tasks)
 {
