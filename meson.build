@@ -1,5 +1,5 @@
 project('infinity', 'c',
-  version: '0.12.0',
+  version: '0.13.0',
   license: 'MIT',
   meson_version: '>= 1.0.0',
   default_options: ['warning_level=2', 'buildtype=debugoptimized', 'b_pie=true'])
