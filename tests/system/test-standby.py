@@ -142,9 +142,10 @@ def running_work_continues(grid):
     grid.type(f"infinity host set --standby {STANDBY}")
     names = [*submit_held(grid, "busy", [1, 2]), submit_held_array(grid, "sweep", 101, 124)]
     submit_total(grid, "total", "busy-*,sweep-1")
-    for n_rows in numbers(1, 5):
-        await_value(lambda: any(task.index > 100 for task in grid.held(*HOSTS)), True)
-        grid.release([task for task in grid.held(*HOSTS) if task.index > 100][:1])
+    # Only a batch's first task is sure to be followed by a savepoint.
+    first_tasks = [task for task in grid.await_held(6, *HOSTS) if task.index > 100]
+    for n_rows, task in enumerate(first_tasks, 1):
+        grid.release([task])
         await_value(lambda: len(grid.read("rows").split()), n_rows)
     switch_off(grid)
     release_until(grid, "total-1")

@@ -83,6 +83,27 @@ test_lists_ranges (NodeFixture *fixture, gconstpointer data)
                           INF_ERROR_INVALID);
 }
 
+static InfJobView *
+get_view (NodeFixture *fixture, const char *id)
+{
+  g_autoptr (GVariant) reply = node_fixture_call (fixture, "Jobs1.Get", g_variant_new ("(s)", id));
+  g_autoptr (GVariant) dictionary = g_variant_get_child_value (reply, 0);
+
+  return inf_record_from_variant (&inf_job_view_type, dictionary, NULL);
+}
+
+/* A new job has no reason until the scheduler has found that it must wait. */
+static void
+await_reason (NodeFixture *fixture, const char *id)
+{
+  for (;;)
+    {
+      g_autoptr (InfJobView) job = get_view (fixture, id);
+      if (job->is_blocked && *job->reason)
+        return;
+    }
+}
+
 /* A finished job's summary is stored, and that of an active one is not. */
 static void
 test_summaries_match_the_views (NodeFixture *fixture, gconstpointer data)
@@ -91,6 +112,7 @@ test_summaries_match_the_views (NodeFixture *fixture, gconstpointer data)
   g_autofree char *queued = submit (fixture, "queued");
 
   node_fixture_must (fixture, "Jobs1.Cancel", g_variant_new ("(s)", cancelled));
+  await_reason (fixture, queued);
   g_autoptr (GVariant) reply
       = node_fixture_call (fixture, "Jobs1.ListSummaries", g_variant_new ("(suu)", "", 0, 9));
   g_autoptr (GVariant) summaries = g_variant_get_child_value (reply, 1);
@@ -99,10 +121,7 @@ test_summaries_match_the_views (NodeFixture *fixture, gconstpointer data)
     {
       g_autoptr (GVariant) summary = g_variant_get_child_value (summaries, i);
       g_autoptr (GBytes) found = g_variant_get_data_as_bytes (summary);
-      g_autoptr (GVariant) full
-          = node_fixture_call (fixture, "Jobs1.Get", g_variant_new ("(s)", i ? cancelled : queued));
-      g_autoptr (GVariant) dictionary = g_variant_get_child_value (full, 0);
-      g_autoptr (InfJobView) job = inf_record_from_variant (&inf_job_view_type, dictionary, NULL);
+      g_autoptr (InfJobView) job = get_view (fixture, i ? cancelled : queued);
       g_autoptr (GBytes) expected = inf_message_encode (&inf_job_summary_type, job);
 
       g_assert_cmpstr (job->reason, !=, "");
