@@ -169,7 +169,8 @@ static void G_GNUC_PRINTF (2, 3) append_cell (GString *out, const char *format, 
   g_autofree char *text = g_strdup_vprintf (format, arguments);
   va_end (arguments);
   g_autofree char *code = replace (
-      text, "`([^`]*)`|(?<!\\w)'([^']*)'(?!\\w)|(?<![\\w-])(--?[a-zA-Z][a-z-]*)", "`\\1\\2\\3`");
+      text, "`([^`]*)`|(?<!\\w)'([^']*)'(?!\\w)|(?<![\\w-])(--?[a-zA-Z][a-z-]*(?:=\\w+)?)",
+      "`\\1\\2\\3`");
   g_autofree char *escaped = replace (code, "\\|", "\\\\|");
   g_string_append_printf (out, " %s%s|", escaped, *escaped ? " " : "");
 }

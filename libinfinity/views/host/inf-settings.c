@@ -387,7 +387,7 @@ static const InfField fields[] = {
     .expected = "a public IP address or DNS name, with an optional port", .key = "node/address",
     .option = "address", .placeholder = "HOST[:PORT]", .label = "Public address",
     .zero_help = "automatic",
-    .help = "Advertise this public IP address or DNS name; '' clears it" },
+    .help = "Advertise this public IP address or DNS name; an empty value clears it" },
   { "hold-jobs", INF_BOOLEAN (InfSettings, stands_by), .initial = TRUE, .key = "host/hold-jobs",
     .option = "hold-jobs", .placeholder = "yes|no", .label = "Hold others' jobs",
     .help = "Be a standby: hold other nodes' jobs, and run them while those nodes are away" },
