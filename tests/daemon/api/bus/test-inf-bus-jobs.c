@@ -99,7 +99,7 @@ await_reason (NodeFixture *fixture, const char *id)
   for (;;)
     {
       g_autoptr (InfJobView) job = get_view (fixture, id);
-      if (job->is_blocked && *job->reason)
+      if (*job->reason)
         return;
     }
 }
