@@ -1,4 +1,5 @@
 #include "daemon/api/bus/inf-bus-views.h"
+#include "daemon/node/inf-crash-report.h"
 #include "daemon/node/inf-heap-trimmer.h"
 #include "daemon/node/inf-invite-file.h"
 #include "daemon/node/inf-state.h"
@@ -266,6 +267,7 @@ main (int argc, char **argv)
       return EXIT_SUCCESS;
     }
   signal (SIGPIPE, SIG_IGN);
+  inf_crash_report_enable ();
   inf_heap_trimmer_limit_arenas ();
   raise_descriptor_limit ();
   g_autofree char *tls_modules = inf_portable_find ("runtime/gio");

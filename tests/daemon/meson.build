@@ -11,7 +11,7 @@ test('update', find_program('python3'), args: [files('test-update.py'), infinity
 foreach path : ['node/inf-connection', 'node/inf-machine', 'node/inf-settings', 'api/bus/inf-bus', 'api/bus/inf-peer-notifier',
     'api/http/inf-web-key', 'api/http/inf-web-routes', 'owner/inf-machine-claim', 'owner/inf-owner-rules',
     'owner/inf-load-rules', 'owner/inf-sensors',
-    'node/inf-heap-trimmer',
+    'node/inf-crash-report', 'node/inf-heap-trimmer',
     'node/inf-session', 'node/usage/inf-earnings', 'node/usage/inf-history', 'api/views/inf-peers-view']
   name = fs.name(path)
   test(name,

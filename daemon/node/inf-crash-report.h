@@ -1,0 +1,3 @@
+#pragma once
+
+void inf_crash_report_enable (void);
