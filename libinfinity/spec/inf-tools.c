@@ -9,6 +9,8 @@
  * mistake in it is fatal. All functions are thread-safe, and their results are never freed. */
 
 #define COMPONENT_START "(?:^|/)"
+/* The first alternative of a list, which lets the list be empty. */
+#define NEVER "(?!)"
 /* A host chooses the paths, so a record has no parent that is hidden or looks like an option. */
 #define VISIBLE_FOLDERS "^(?:[^./-][^/]*+/)*"
 
@@ -26,8 +28,8 @@ static const struct
   [INF_TOOL_VERSION_CONTROL] = { "VersionControl" },
   /* Names that are sent only as an input of their own. */
   [INF_TOOL_NEVER_SENT] = { "NeverSent" },
-  /* Whole words, in lower case, that make a name private. */
-  [INF_TOOL_PRIVATE_WORDS] = { "PrivateWords", "(?<![a-z])", "(?![a-z])" },
+  /* Whole words, in lower case, that make a name private. Each starts with a letter or a dot. */
+  [INF_TOOL_PRIVATE_WORDS] = { "PrivateWords", "(?<![a-z])(?=[a-z.])", "(?![a-z])" },
   /* Files that describe a project's environment. They are sent even if they are owner-only. */
   [INF_TOOL_MANIFESTS] = { "Manifests", COMPONENT_START, "$" },
   /* Files that are left out even if their hidden folder is an input. */
@@ -266,26 +268,52 @@ append_pattern (GString *regex, const char *pattern)
     }
 }
 
+static gboolean
+starts_at_component (InfToolKey key)
+{
+  return g_strcmp0 (keys[key].start, COMPONENT_START) == 0;
+}
+
+/* Returns a regex for a path that starts with a slash. It tests suffixes only at a dot, and plain
+ * names only at the last slash, which is much faster than a search for each of them. */
+static char *
+join_component_patterns (const char *const *patterns, const char *end)
+{
+  g_autoptr (GString) suffixes = g_string_new (NEVER);
+  g_autoptr (GString) names = g_string_new (NEVER);
+  g_autoptr (GString) others = g_string_new (NEVER);
+
+  for (; *patterns; patterns++)
+    if (g_str_has_prefix (*patterns, "*."))
+      append_pattern (suffixes, *patterns + strlen ("*."));
+    else if (strpbrk (*patterns, "/<") || strstr (*patterns, "**"))
+      append_pattern (others, *patterns);
+    else
+      append_pattern (names, *patterns);
+  return g_strdup_printf ("(?:\\.(?:%s)|/(?:(?=[^/]*+$)(?:%s)|%s))%s", suffixes->str, names->str,
+                          others->str, end);
+}
+
+static char *
+join_patterns (InfToolKey key)
+{
+  if (starts_at_component (key))
+    return join_component_patterns (inf_tools_get (key), keys[key].end);
+
+  g_autoptr (GString) all = g_string_new (NEVER);
+  for (const char *const *pattern = inf_tools_get (key); *pattern; pattern++)
+    append_pattern (all, *pattern);
+  return g_strdup_printf ("%s(?:%s)%s", keys[key].start, all->str, keys[key].end);
+}
+
 static GRegex *
 compile_patterns (InfToolKey key)
 {
-  /* Each list starts with an alternative that never matches, so that it may be empty. */
-  g_autoptr (GString) suffixes = g_string_new ("(?!)");
-  g_autoptr (GString) others = g_string_new ("(?!)");
-  /* File systems that ignore case do so for all of Unicode. */
+  /* File systems that ignore case do so for all of Unicode. G_REGEX_OPTIMIZE is left out, because
+   * JIT code can run out of stack, and that error would count as no match. */
   GRegexCompileFlags flags = keys[key].ignores_case ? G_REGEX_CASELESS : G_REGEX_RAW;
-  gboolean starts_anywhere = g_str_equal (keys[key].start, COMPONENT_START);
+  g_autofree char *text = join_patterns (key);
   g_autoptr (GError) error = NULL;
-
-  /* Testing all suffixes at a dot is much faster than searching a name for each of them. */
-  for (const char *const *pattern = inf_tools_get (key); *pattern; pattern++)
-    if (starts_anywhere && g_str_has_prefix (*pattern, "*."))
-      append_pattern (suffixes, *pattern + strlen ("*."));
-    else
-      append_pattern (others, *pattern);
-
-  g_autofree char *text = g_strdup_printf ("(?:\\.(?:%s)|%s(?:%s))%s", suffixes->str,
-                                           keys[key].start, others->str, keys[key].end);
   GRegex *regex = g_regex_new (text, flags | G_REGEX_DOTALL, 0, &error);
   if (!regex)
     g_error ("invalid %s in the table of tools: %s", keys[key].name, error->message);
@@ -319,7 +347,8 @@ inf_tools_match (InfToolKey key, const char *text)
     {
       if (g_once_init_enter (&regexes[key]))
         g_once_init_leave (&regexes[key], compile_patterns (key));
-      return g_regex_match (regexes[key], text, 0, NULL);
+      g_autofree char *subject = g_strconcat (starts_at_component (key) ? "/" : "", text, NULL);
+      return g_regex_match (regexes[key], subject, 0, NULL);
     }
   for (const char *const *value = inf_tools_get (key); *value; value++)
     if (name_matches (*value, text))
