@@ -14,6 +14,7 @@
 #include "discovery/gossip/swim/inf-rumor-queue.h"
 #include "discovery/identity/inf-enrollment.h"
 #include "discovery/identity/inf-identity-file.h"
+#include "discovery/identity/inf-owned-id.h"
 #include "discovery/identity/inf-signed.h"
 #include "discovery/link/mux/inf-link-message.h"
 #include "discovery/registry/inf-registry-messages.h"
@@ -673,12 +674,26 @@ add_item (const InfRecordType *type, const char *name, GPtrArray *list)
   return item;
 }
 
+/* A shared run is valid only if its job's id belongs to the payer. */
+static InfLease *
+sign_owned_lease (void)
+{
+  g_autoptr (InfKeypair) submitter = fixture_keypair (1);
+  g_autoptr (InfKeypair) host = fixture_keypair (2);
+  InfLeaseTerms terms = fixture_terms (submitter, host, 333);
+  InfPeerId payer;
+
+  inf_peer_id_of_key (&terms.submitter, &payer);
+  inf_owned_id_generate (&payer, terms.job_id);
+  return inf_lease_sign (&terms, host);
+}
+
 static void
 write_standby_jobs (void)
 {
   static const guint32 positions[] = { 0, 1 };
   static const guint8 tasks[] = { 0, 0, INF_COPIED_TASK_DONE };
-  g_autoptr (InfLease) lease = fixture_lease (333);
+  g_autoptr (InfLease) lease = sign_owned_lease ();
   InfKeptRun *kept = inf_record_new (&inf_kept_run_type);
   InfSharedRun *run = &kept->shared;
   InfSharedLease *shared = add_item (&inf_shared_run_type, "leases", run->leases);
@@ -704,8 +719,8 @@ write_standby_jobs (void)
   g_autoptr (GBytes) encoded_spec = inf_message_encode (&inf_job_spec_stored_type, spec);
   g_autoptr (GBytes) encoded_findings = inf_message_encode (&inf_job_findings_type, findings);
   g_autoptr (GBytes) states = g_bytes_new_static (tasks, sizeof tasks);
-  const InfJobCopy job = { { 1 },       "sweep-1",    encoded_spec,    encoded_findings,
-                           run->inputs, .attempt = 1, .tasks = states, .runs = runs };
+  const InfJobCopy job = { { 1 },       (char *)"sweep-1", encoded_spec,    encoded_findings,
+                           run->inputs, .attempt = 1,      .tasks = states, .runs = runs };
   write_standby_record (&inf_job_copy_type, &job);
   inf_record_unref (kept);
 }
@@ -732,7 +747,7 @@ write_standby_messages (void)
                                                                    .epoch = 2 });
   write_standby_record (
       &inf_standby_record_type,
-      &(InfStandbyRecord){ .lease = signed_lease, .job_ids = (char *[]){ "a", NULL } });
+      &(InfStandbyRecord){ .lease = signed_lease, .job_ids = (char *[]){ (char *)"a", NULL } });
   write_standby_record (&inf_standby_offer_type, &(InfStandbyOffer){ TRUE, 1, 2 });
   write_standby_record (&inf_standby_sync_type, &(InfStandbySync){ TRUE });
   write_standby_record (&inf_standby_status_type,

@@ -3,9 +3,12 @@ fuzz_grid_dep = declare_dependency(
   link_with: static_library('fuzz-grid', 'fuzz-grid.c', dependencies: identity_dep),
   dependencies: gossip_dep)
 
-executable('make-seeds', 'make-seeds.c',
+make_seeds = executable('make-seeds', 'make-seeds.c',
   dependencies: [fuzz_grid_dep, registry_dep, dht_dep, grid_chat_dep, grid_standby_dep],
   build_by_default: false)
+# It checks that its records are still valid, and recording a release needs it.
+test('make-seeds', find_program('sh'), suite: 'long', env: test_env,
+  args: ['-ec', 'dir=$(mktemp -d); trap \'rm -r "$dir"\' EXIT; "$0" "$dir"', make_seeds])
 
 # There is one target for each decoder of untrusted data: fuzz-NAME.c, with its inputs in
 # corpus/NAME. Add new targets here.
