@@ -24,11 +24,6 @@ EXIT_NO_RESTART = 3
 # inf-decode.c converts these, which saved_state() checks.
 CONVERTED = {"job record", "job run", "batch", "saved job", "stored job", "saved run", "saved delivery", "job ending",
              "job notices"}
-# Their successors, which the next release records.
-UNRELEASED = {"job state", "run state"}
-# New records, which it records too.
-UNRELEASED |= {"standby note", "reader ticket", "guest", "own standby", "queue copy", "job copy", "kept run", "run list"}
-UNRELEASED |= {"job summary"}
 # The journal of an unfinished array, which ends at the upgrade.
 REMOVED = {"merge"}
 
@@ -42,7 +37,7 @@ def split_findings(recorded):
 
 
 def recorded_messages():
-    known, current = set(UNRELEASED), set()
+    known, current = set(), set()
     for release in RELEASES:
         recorded = select_stable(json.loads((release / "messages.json").read_bytes()))
         if "job findings" not in recorded:
