@@ -60,7 +60,7 @@ class ArrayGrid(LabGrid):
     def __exit__(self, kind=None, *rest):
         for host in self.hosts if kind and self.folder else ():
             with contextlib.suppress(SystemExit, AssertionError):
-                print(f"--- {host}\n" + self.type(f"tail -20 {STATE_DIR}/daemon.log; infinity jobs; infinity host leases",
+                print(f"--- {host}\n" + self.type(f"tail -50 {STATE_DIR}/daemon.log; infinity jobs; infinity host leases",
                                                   host), file=sys.stderr)
         super().__exit__()
 
