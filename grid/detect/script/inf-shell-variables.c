@@ -3,7 +3,8 @@
 #include <string.h>
 
 /* Values don't change after their statement, so that copies of the table can share them. Their
- * texts are interned. */
+ * texts are GRefStrings. They are not interned, because GLib 2.74 can then return a string that
+ * another thread is freeing. */
 
 #define MAX_VARIABLES 4096
 
@@ -42,31 +43,38 @@ format_unknown (const char *name)
   return g_strdup_printf ("${%s}", g_str_equal (name, INF_SHELL_DIR) ? "PWD" : name);
 }
 
+static gboolean
+texts_are_equal (gconstpointer a, gconstpointer b)
+{
+  return a == b || g_str_equal (a, b);
+}
+
 /* An unknown value stands for those beyond the limit. */
 static void
-add_interned (InfShellValues *values, const char *name, char *text)
+add_shared (InfShellValues *values, const char *name, char *text)
 {
-  if (values->texts->len > INF_SHELL_MAX_VALUES || g_ptr_array_find (values->texts, text, NULL))
+  if (values->texts->len > INF_SHELL_MAX_VALUES
+      || g_ptr_array_find_with_equal_func (values->texts, text, texts_are_equal, NULL))
     return;
   g_autofree char *unknown
       = values->texts->len == INF_SHELL_MAX_VALUES ? format_unknown (name) : NULL;
   g_ptr_array_add (values->texts,
-                   unknown ? g_ref_string_new_intern (unknown) : g_ref_string_acquire (text));
+                   unknown ? g_ref_string_new (unknown) : g_ref_string_acquire (text));
 }
 
 static void
 add_text (InfShellValues *values, const char *name, const char *text)
 {
-  g_autoptr (GRefString) interned = g_ref_string_new_intern (text);
+  g_autoptr (GRefString) shared = g_ref_string_new (text);
 
-  add_interned (values, name, interned);
+  add_shared (values, name, shared);
 }
 
 static void
 add_values (InfShellValues *values, const char *name, const InfShellValues *others)
 {
   for (guint i = 0; others && i < others->texts->len; i++)
-    add_interned (values, name, others->texts->pdata[i]);
+    add_shared (values, name, others->texts->pdata[i]);
 }
 
 /* @values: (transfer full) */

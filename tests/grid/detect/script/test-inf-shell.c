@@ -1,3 +1,4 @@
+#include "grid/detect/script/inf-shell-variables.h"
 #include "grid/detect/script/inf-shell.h"
 
 #include <string.h>
@@ -188,6 +189,29 @@ test_commands_after_a_large_loop (void)
   g_assert_true (is_exhausted);
 }
 
+static gpointer
+set_repeatedly (gpointer data)
+{
+  for (guint i = 0; i < 100000; i++)
+    {
+      g_autoptr (InfShellVariables) variables = inf_shell_variables_new ();
+
+      inf_shell_variables_set (variables, "HOME", "/home/ada");
+      g_assert_cmpstr (inf_shell_variables_get_likely (variables, "HOME"), ==, "/home/ada");
+    }
+  return NULL;
+}
+
+/* Each submission is evaluated in its own thread, usually with the same environment. */
+static void
+test_threads_set_equal_values (void)
+{
+  GThread *other = g_thread_new ("other", set_repeatedly, NULL);
+
+  set_repeatedly (NULL);
+  g_thread_join (other);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -199,5 +223,6 @@ main (int argc, char **argv)
   g_test_add_func ("/shell/functions", test_functions);
   g_test_add_func ("/shell/limits", test_limits);
   g_test_add_func ("/shell/commands-after-a-large-loop", test_commands_after_a_large_loop);
+  g_test_add_func ("/shell/threads-set-equal-values", test_threads_set_equal_values);
   return g_test_run ();
 }
