@@ -40,6 +40,17 @@ test_keys_come_in_pairs (void)
         g_assert_true (has (tool, pairs[i][1]));
 }
 
+/* The search for these words skips other characters, so such a word would protect nothing. */
+static void
+test_private_words_start_with_a_letter_or_dot (void)
+{
+  for (const char *const *word = inf_tools_get (INF_TOOL_PRIVATE_WORDS); *word; word++)
+    {
+      g_test_message ("%s", *word);
+      g_assert_true (g_regex_match_simple ("^(<[([]?)?[a-z.]", *word, 0, 0));
+    }
+}
+
 static void
 test_values_match (void)
 {
@@ -81,6 +92,8 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/tools/all-patterns-compile", test_all_patterns_compile);
   g_test_add_func ("/tools/keys-come-in-pairs", test_keys_come_in_pairs);
+  g_test_add_func ("/tools/private-words-start-with-a-letter-or-dot",
+                   test_private_words_start_with_a_letter_or_dot);
   g_test_add_func ("/tools/values-match", test_values_match);
   return g_test_run ();
 }
