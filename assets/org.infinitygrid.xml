@@ -692,8 +692,8 @@
     <method name="Remove">
       <arg name="job" type="s" direction="in"/>
     </method>
-    <!-- Like Remove, for up to 100 jobs. It skips those that do not exist, and removes none after
-         any other error. -->
+    <!-- Like Remove, for up to 100 whole names or ids. It skips jobs that do not exist, and removes
+         none after any other error. -->
     <method name="RemoveMany">
       <arg name="jobs" type="as" direction="in"/>
       <arg name="removed" type="u" direction="out"/>

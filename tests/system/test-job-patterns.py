@@ -84,6 +84,14 @@ def exact_name_comes_first(grid):
     grid.type("infinity job cancel x1-1")
 
 
+def removed_match_is_no_prefix(grid):
+    submit(grid, "sim", "/bin/true")
+    submit(grid, "sim-1x", "/bin/true")
+    grid.type("infinity job wait 'sim-*'")
+    grid.type(f"infinity job rm {grid.query('job show sim-1')['id']} 'sim-?'")
+    expect(list(list_states(grid, "sim-")), ["sim-1x-1"])
+
+
 if __name__ == "__main__":
     run_cases({"all": [after_all_matches, nothing_matches, earlier_failure_is_not_skipped, cancel_and_retry_a_chain,
-                       exact_name_comes_first]}, n_hosts=2)
+                       exact_name_comes_first, removed_match_is_no_prefix]}, n_hosts=2)

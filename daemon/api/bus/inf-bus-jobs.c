@@ -149,7 +149,10 @@ handle_remove_many (InfOp *op, const char *const *texts, GError **error)
           g_propagate_error (error, g_steal_pointer (&problem));
           return;
         }
-      if (!job || g_hash_table_contains (ids, job->id_text))
+      /* The name of a removed job, such as sim-1, may be the prefix of another. */
+      bool is_exact
+          = job && (g_str_equal (*texts, job->name) || g_str_equal (*texts, job->id_text));
+      if (!is_exact || g_hash_table_contains (ids, job->id_text))
         continue;
       g_hash_table_add (ids, g_strdup (job->id_text));
       g_ptr_array_add (jobs, g_steal_pointer (&job));
