@@ -108,7 +108,8 @@ read_parts (const GPtrArray *parts, const char *directory, GError **error)
       else if (g_strcmp0 (part->name, "input") != 0 || !part->file_name)
         {
           g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                               "expected one field 'spec', and files in fields named 'input'");
+                               "expected one field 'spec', and files in fields named 'input', "
+                               "with quotes around each name and file name");
           return NULL;
         }
       else if (!add_input (directory, i, part->file_name, content, uploaded, error))
@@ -152,7 +153,9 @@ inf_web_upload_read (const GPtrArray *parts, GError **error)
 
   if (!parts)
     {
-      inf_error_set (error, INF_ERROR_INVALID, "the request body is not valid " INF_HTTP_FORM_TYPE);
+      inf_error_set (error, INF_ERROR_INVALID,
+                     "the request body is not valid " INF_HTTP_FORM_TYPE ", or Content-Type does "
+                     "not end with a boundary of at least two characters");
       return NULL;
     }
   upload->directory = g_dir_make_tmp ("infinity-upload-XXXXXX", error);
