@@ -204,6 +204,15 @@ dup_first_word_of_name (Span gap)
   return start < end && is_whole ? dup_span ((Span){ start, end }) : NULL;
 }
 
+static gboolean
+has_word (const char *text, const char *word)
+{
+  for (const char *at = strstr (text, word); at; at = strstr (at + 1, word))
+    if ((at == text || !g_ascii_isalpha (at[-1])) && !g_ascii_isalpha (at[strlen (word)]))
+      return TRUE;
+  return FALSE;
+}
+
 /* Returns: (transfer full): the name of @match, with the word before it as in "mean_energy" */
 static char *
 dup_name (const Match *match, Span gap, const char *task_value)
@@ -212,7 +221,7 @@ dup_name (const Match *match, Span gap, const char *task_value)
   g_autofree char *first = dup_first_word_of_name (gap);
 
   /* A task that prints its own value first would otherwise get a column of its own. */
-  if (!first || is_filler (first) || strstr (task_value, first))
+  if (!first || is_filler (first) || has_word (task_value, first))
     return g_steal_pointer (&name);
   return g_strconcat (first, "_", name, NULL);
 }

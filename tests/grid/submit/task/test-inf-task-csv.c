@@ -176,8 +176,12 @@ static void
 test_own_value_is_no_name (void)
 {
   g_autofree char *text = format_task ("Alice", "Alice score=5");
+  g_autofree char *in_path = format_task ("in/Alice.csv", "Alice score=5");
+  g_autofree char *in_word = format_task ("latest.csv", "test score=5");
 
   g_assert_true (g_str_has_prefix (text, "task,value,state,score,"));
+  g_assert_true (g_str_has_prefix (in_path, "task,value,state,score,"));
+  g_assert_true (g_str_has_prefix (in_word, "task,value,state,test_score,"));
 }
 
 static void
