@@ -178,6 +178,13 @@ count_first_leases (InfStandbyClient *self, const InfPeerId *id)
   return recent && g_get_monotonic_time () < recent->until_us ? recent->n_leases : 0;
 }
 
+static bool
+resolve_setting (InfStandbyClient *self, InfPeerId *ret_id)
+{
+  return inf_node_name_resolve (inf_gossip_get_membership (self->context->gossip), self->setting,
+                                ret_id, NULL);
+}
+
 /* Returns why the user's setting rules out @id, or %INF_NEED_NONE. */
 static InfStandbyNeed
 check_setting (InfStandbyClient *self, const InfPeerId *id)
@@ -186,12 +193,19 @@ check_setting (InfStandbyClient *self, const InfPeerId *id)
 
   if (g_str_equal (self->setting, INF_STANDBY_NONE))
     return INF_NEED_STANDBY_OFF;
-  if (is_named (self)
-      && !(inf_node_name_resolve (inf_gossip_get_membership (self->context->gossip), self->setting,
-                                  &named, NULL)
-           && inf_peer_id_equal (&named, id)))
+  if (is_named (self) && !(resolve_setting (self, &named) && inf_peer_id_equal (&named, id)))
     return INF_NEED_NO_STANDBY;
   return INF_NEED_NONE;
+}
+
+/* A name can become unknown or ambiguous without the user's doing, so that does not count. */
+static bool
+is_turned_off (InfStandbyClient *self, const InfPeerId *id)
+{
+  InfPeerId named;
+
+  return g_str_equal (self->setting, INF_STANDBY_NONE)
+         || (is_named (self) && resolve_setting (self, &named) && !inf_peer_id_equal (&named, id));
 }
 
 /* Returns why @id must not be the standby now, or %INF_NEED_NONE. */
@@ -673,7 +687,7 @@ on_handed_back (InfHandback *handback, const GError *error, InfStandbyClient *se
     self->next_step_us = g_get_monotonic_time () + RETRY_US;
   /* The standby has the only copy of the results, so no fault of this node may give it up. But it
    * can feign such a fault, so every error is final once the user has turned it off. */
-  bool is_wanted = check_setting (self, &self->contact->id) == INF_NEED_NONE;
+  bool is_wanted = !is_turned_off (self, &self->contact->id);
   bool may_be_own_fault
       = error && (inf_error_is_unreachable (error) || error->code == INF_ERROR_TOO_LARGE);
   bool is_its_fault = error && !(is_wanted && may_be_own_fault) && !inf_db_is_disk_full ();
