@@ -70,17 +70,24 @@ clear (gpointer data)
   g_free ((char *)context->local_dir);
 }
 
+static gboolean
+release (gpointer context)
+{
+  g_atomic_rc_box_release_full (context, clear);
+  return G_SOURCE_REMOVE;
+}
+
 /**
  * inf_job_context_unref:
  *
- * Releases a reference. The last one must be released in the main thread, which owns gossip and the
- * links. @context may be %NULL.
+ * Releases a reference. Other threads leave that to the main loop, which owns the services.
+ * @context may be %NULL.
  */
 void
 inf_job_context_unref (InfJobContext *context)
 {
   if (context)
-    g_atomic_rc_box_release_full (context, clear);
+    g_main_context_invoke (NULL, release, context);
 }
 
 bool
