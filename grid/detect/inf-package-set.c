@@ -270,6 +270,14 @@ add_library_aliases (InfPackageSet *self, InfFile *library)
     }
 }
 
+/* If the administrator has added libfoo.so.1.3, ldconfig points the package's libfoo.so.1 to it. */
+static gboolean
+is_version_of_library (const InfFile *file, const InfFile *link)
+{
+  return file->parent == link->parent && strstr (link->name, ".so.")
+         && g_str_has_prefix (file->name, link->name);
+}
+
 /* Packages link to settings and data that their installation scripts write. */
 static void
 add_link_target (InfPackageSet *self, InfFile *link)
@@ -280,8 +288,8 @@ add_link_target (InfPackageSet *self, InfFile *link)
   if (file
       && (file->part
           || (S_ISREG (file->mode)
-              && (inf_file_is_below_path (file, "/etc")
-                  || inf_file_is_below_path (file, "/var/lib")))))
+              && (inf_file_is_below_path (file, "/etc") || inf_file_is_below_path (file, "/var/lib")
+                  || is_version_of_library (file, link)))))
     include (self, file, steps, link->part);
 }
 

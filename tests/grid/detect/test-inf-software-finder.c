@@ -731,6 +731,18 @@ test_adds_generated_files (Fixture *f, gconstpointer data)
                   "!@/p/unrelated");
 }
 
+static void
+test_adds_newer_library_of_link (Fixture *f, gconstpointer data)
+{
+  install (f, "app", "installed", "Section: x");
+  shell (f, "cd p; touch liba.so.1.2 liba.so.1.3 libb.so.1.3 notes; chmod 600 libb.so.1.3;"
+            "ln -s liba.so.1.3 liba.so.1; ln -s libb.so.1.3 libb.so.1; ln -s notes libc.so.1;"
+            "printf '@/p/%s\\n' liba.so.1.2 liba.so.1 libb.so.1 libc.so.1 >>../db/info/app.list");
+  set_with (f, "app");
+  find (f, "/bin/true");
+  assert_sent (f, "@/p/liba.so.1.3 !@/p/libb.so.1.3 !@/p/notes");
+}
+
 /* The fake packages own only one file of a real directory. */
 static void
 test_adds_unowned_files_of_own_directories (Fixture *f, gconstpointer data)
@@ -1061,6 +1073,7 @@ main (int argc, char **argv)
     { "/software-finder/never-sends-system-secrets", test_never_sends_system_secrets },
     { "/software-finder/follows-dependencies", test_follows_dependencies },
     { "/software-finder/adds-generated-files", test_adds_generated_files },
+    { "/software-finder/adds-newer-library-of-link", test_adds_newer_library_of_link },
     { "/software-finder/make-gets-only-the-commands-of-its-goals",
       test_make_gets_only_the_commands_of_its_goals },
     { "/software-finder/asks-python", test_asks_python },
