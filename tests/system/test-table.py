@@ -50,6 +50,15 @@ def week_of_jobs(grid):
     expect(grid.type("mkdir sub; cd sub; infinity table --csv").count("\n"), 7)
 
 
+def submodule_is_not_called_committed(grid):
+    grid.write("sim.py", "import lib.model\n")
+    grid.type(f"mkdir lib; echo 'steps = 1' >lib/model.py; (cd lib; {GIT} init -q; {GIT} add .; {GIT} commit -qm lib)")
+    grid.type(f"{GIT} init -q; {GIT} add sim.py lib 2>/dev/null; {GIT} commit -qm first")
+    grid.type("echo 'steps = 2' >lib/model.py; infinity run --name edited python3 sim.py")
+    [(code,)] = list_cells(grid, "table edited-1", "code")
+    assert code.endswith("?") and grid.type("git rev-parse HEAD").startswith(code[:-1]), code
+
+
 def diff_shows_what_ran(grid):
     grid.write("sim.py", "import model\nsteps = 100\n")
     grid.write("model.py", "")
@@ -159,4 +168,4 @@ def bad_requests(grid):
 
 run_cases({"table": [diff_shows_what_ran, diff_hides_secrets, diff_has_the_named_files,
                      retried_array_has_no_single_code, week_of_jobs, variables_and_secrets, text_stays_text, arrays_and_lines, scripts_and_steps,
-                     bad_requests]}, n_hosts=2)
+                     submodule_is_not_called_committed, bad_requests]}, n_hosts=2)

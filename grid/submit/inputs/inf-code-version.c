@@ -81,6 +81,7 @@ add_file (Search *search, const char *source, gboolean is_code)
   g_autofree char *hash = g_compute_checksum_for_bytes (G_CHECKSUM_SHA256, content);
   g_checksum_update (search->checksum, (const guchar *)source, (gssize)strlen (source) + 1);
   g_checksum_update (search->checksum, (const guchar *)hash, -1);
+  search->is_unsure |= state == INF_GIT_FILE_UNKNOWN;
   search->n_same += state == INF_GIT_FILE_SAME;
   search->is_edited |= state == INF_GIT_FILE_CHANGED || state == INF_GIT_FILE_UNTRACKED;
 }
