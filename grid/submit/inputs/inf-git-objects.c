@@ -4,14 +4,17 @@
 
 #include <fcntl.h>
 #include <gio/gio.h>
+#include <sodium.h>
 #include <string.h>
 #include <unistd.h>
 
 /* See gitformat-pack(5). Objects are named by their hashes in hexadecimal. */
 
 #define MAX_OBJECT_BYTES (16 << 20)
-#define MAX_TOTAL_BYTES (128 << 20) /* of all objects and deltas that are read */
-#define MAX_DELTAS 1000             /* on top of each other; Git's default is 50 */
+/* A host may have written the repository, so all work is counted, as bytes. */
+#define MAX_WORK_BYTES (256 << 20)
+#define STEP_BYTES 256  /* for each file, delta or name that is looked at */
+#define MAX_DELTAS 1000 /* on top of each other; Git's default is 50 */
 #define MAX_HASH_BYTES 32
 #define SHA1_BYTES 20
 #define BLOCK_BYTES 4096
@@ -33,10 +36,16 @@ struct _InfGitObjects
 {
   char *dir;
   gsize hash_bytes;
-  gsize made_bytes;
+  gsize work_bytes;
   char *root;        /* the tree of the commit */
-  GHashTable *trees; /* the content of each tree that has been read, by its name */
+  GHashTable *trees; /* each Tree that has been read, by its name */
 };
+
+typedef struct
+{
+  GBytes *content;
+  GTree *entries; /* "MODE FILE" by FILE. Its hash follows the NUL */
+} Tree;
 
 /* The unread part of untrusted bytes. */
 typedef struct
@@ -45,6 +54,14 @@ typedef struct
   const guint8 *end;
   gboolean has_failed;
 } Cursor;
+
+/* Returns whether the work may go on. */
+static gboolean
+spend (InfGitObjects *self, gsize work_bytes)
+{
+  self->work_bytes += work_bytes;
+  return self->work_bytes <= MAX_WORK_BYTES;
+}
 
 static guint8
 take_byte (Cursor *cursor)
@@ -79,11 +96,9 @@ start_cursor (GBytes *bytes)
 static char *
 format_name (const InfGitObjects *self, const guint8 *hash)
 {
-  GString *name = g_string_new (NULL);
+  gsize size_bytes = 2 * self->hash_bytes + 1;
 
-  for (gsize i = 0; i < self->hash_bytes; i++)
-    g_string_append_printf (name, "%02x", hash[i]);
-  return g_string_free (name, FALSE);
+  return sodium_bin2hex (g_malloc (size_bytes), size_bytes, hash, self->hash_bytes);
 }
 
 /* A named pipe must not block. */
@@ -107,8 +122,7 @@ inflate_at (InfGitObjects *self, int fd, guint64 offset)
   g_autoptr (GByteArray) content = g_byte_array_new ();
   GConverterResult result = G_CONVERTER_CONVERTED;
 
-  while (result == G_CONVERTER_CONVERTED && content->len <= MAX_OBJECT_BYTES
-         && self->made_bytes <= MAX_TOTAL_BYTES)
+  while (result == G_CONVERTER_CONVERTED && content->len <= MAX_OBJECT_BYTES)
     {
       guint8 input[BLOCK_BYTES];
       guint8 output[4 * BLOCK_BYTES];
@@ -122,7 +136,8 @@ inflate_at (InfGitObjects *self, int fd, guint64 offset)
                                     G_CONVERTER_NO_FLAGS, &n_used, &n_written, NULL);
       g_byte_array_append (content, output, (guint)n_written);
       offset += n_used;
-      self->made_bytes += n_written;
+      if (!spend (self, n_used + n_written))
+        return NULL;
     }
   return result == G_CONVERTER_FINISHED ? g_byte_array_free_to_bytes (g_steal_pointer (&content))
                                         : NULL;
@@ -207,7 +222,7 @@ take_sparse_number (Cursor *cursor, guint present, guint n_bytes)
 }
 
 static GBytes *
-apply_delta (GBytes *base, GBytes *delta)
+apply_delta (InfGitObjects *self, GBytes *base, GBytes *delta)
 {
   g_autoptr (GByteArray) content = g_byte_array_new ();
   const Cursor source = start_cursor (base);
@@ -226,7 +241,7 @@ apply_delta (GBytes *base, GBytes *delta)
       if (is_copy && size_bytes == 0)
         size_bytes = DEFAULT_COPY_BYTES;
       if (size_bytes == 0 || offset + size_bytes > (gsize)(from->end - from->at)
-          || content->len > MAX_OBJECT_BYTES)
+          || content->len > MAX_OBJECT_BYTES || !spend (self, size_bytes))
         return NULL;
       g_byte_array_append (content, from->at + offset, (guint)size_bytes);
       if (!is_copy)
@@ -257,7 +272,7 @@ read_packed (InfGitObjects *self, int index_fd, int pack_fd, guint64 offset, gui
   Cursor cursor = { header, header + MAX_HASH_BYTES, FALSE };
   guint64 base_offset = 0;
 
-  if (offset == 0 || n_deltas > MAX_DELTAS
+  if (offset == 0 || n_deltas > MAX_DELTAS || !spend (self, STEP_BYTES)
       || pread (pack_fd, header, sizeof header, (off_t)offset) <= 0)
     return NULL;
   guint type = header[0] >> 4 & 7;
@@ -281,9 +296,7 @@ read_packed (InfGitObjects *self, int index_fd, int pack_fd, guint64 offset, gui
 
   g_autoptr (GBytes) base = read_packed (self, index_fd, pack_fd, base_offset, n_deltas + 1);
   g_autoptr (GBytes) delta = base ? inflate_at (self, pack_fd, data_offset) : NULL;
-  GBytes *content = delta ? apply_delta (base, delta) : NULL;
-  self->made_bytes += content ? g_bytes_get_size (content) : 0;
-  return content;
+  return delta ? apply_delta (self, base, delta) : NULL;
 }
 
 static GBytes *
@@ -293,7 +306,7 @@ read_object (InfGitObjects *self, const char *name)
   g_autofree char *packs = g_build_filename (self->dir, "pack", NULL);
   g_autoptr (GDir) dir = content ? NULL : g_dir_open (packs, 0, NULL);
 
-  while (dir && !content)
+  while (dir && !content && spend (self, STEP_BYTES))
     {
       const char *file = g_dir_read_name (dir);
 
@@ -312,6 +325,16 @@ read_object (InfGitObjects *self, const char *name)
   return content;
 }
 
+static void
+tree_free (gpointer data)
+{
+  Tree *tree = data;
+
+  g_tree_unref (tree->entries);
+  g_bytes_unref (tree->content);
+  g_free (tree);
+}
+
 /* Returns: (transfer full) (nullable): the files of @commit, if that can be read */
 InfGitObjects *
 inf_git_objects_open (const char *objects_dir, const char *commit)
@@ -321,8 +344,7 @@ inf_git_objects_open (const char *objects_dir, const char *commit)
 
   self->dir = g_strdup (objects_dir);
   self->hash_bytes = n_digits / 2;
-  self->trees
-      = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, (GDestroyNotify)g_bytes_unref);
+  self->trees = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, tree_free);
   if (self->hash_bytes != SHA1_BYTES && self->hash_bytes != MAX_HASH_BYTES)
     return NULL;
 
@@ -343,39 +365,44 @@ inf_git_objects_free (InfGitObjects *self)
   g_free (self);
 }
 
-/* Returns: (transfer none) (nullable) */
-static GBytes *
-get_tree (InfGitObjects *self, const char *name)
+/* Returns: (transfer full) (nullable): entries that point into @content */
+static GTree *
+index_entries (InfGitObjects *self, GBytes *content)
 {
-  GBytes *tree = g_hash_table_lookup (self->trees, name);
-
-  if (tree)
-    return tree;
-  tree = read_object (self, name);
-  if (tree)
-    g_hash_table_insert (self->trees, g_strdup (name), tree);
-  return tree;
-}
-
-/* Returns: (nullable): "MODE NAME" for @file in @tree. Its hash follows the NUL */
-static const char *
-find_entry (const InfGitObjects *self, GBytes *tree, const char *file)
-{
-  Cursor cursor = start_cursor (tree);
+  g_autoptr (GTree) entries = g_tree_new ((GCompareFunc)strcmp);
+  Cursor cursor = start_cursor (content);
 
   while (cursor.at < cursor.end)
     {
-      const char *entry = (const char *)cursor.at;
+      char *entry = (char *)cursor.at;
       const guint8 *nul = memchr (cursor.at, '\0', (gsize)(cursor.end - cursor.at));
+      char *space = nul ? strchr (entry, ' ') : NULL;
 
-      if (!nul || (gsize)(cursor.end - nul) <= self->hash_bytes)
+      if (!space || (gsize)(cursor.end - nul) <= self->hash_bytes || !spend (self, STEP_BYTES))
         return NULL;
-      const char *space = strchr (entry, ' ');
-      if (space && g_str_equal (space + 1, file))
-        return entry;
+      g_tree_insert (entries, space + 1, entry);
       cursor.at = nul + 1 + self->hash_bytes;
     }
-  return NULL;
+  return g_steal_pointer (&entries);
+}
+
+/* Returns: (transfer none) (nullable) */
+static const Tree *
+get_tree (InfGitObjects *self, const char *name)
+{
+  if (!spend (self, STEP_BYTES))
+    return NULL;
+  Tree *tree = g_hash_table_lookup (self->trees, name);
+  if (tree)
+    return tree;
+  g_autoptr (GBytes) content = read_object (self, name);
+  GTree *entries = content ? index_entries (self, content) : NULL;
+  if (!entries)
+    return NULL;
+  tree = g_new (Tree, 1);
+  *tree = (Tree){ g_steal_pointer (&content), entries };
+  g_hash_table_insert (self->trees, g_strdup (name), tree);
+  return tree;
 }
 
 static gboolean
@@ -400,8 +427,8 @@ inf_git_objects_compare (InfGitObjects *self, const char *path, GBytes *content)
 
   for (char **file = files; *file; file++)
     {
-      GBytes *tree = get_tree (self, name);
-      const char *entry = tree ? find_entry (self, tree, *file) : NULL;
+      const Tree *tree = get_tree (self, name);
+      const char *entry = tree ? g_tree_lookup (tree->entries, *file) : NULL;
 
       if (!tree || (entry && g_str_has_prefix (entry, SUBMODULE_MODE)))
         return INF_GIT_FILE_UNKNOWN;

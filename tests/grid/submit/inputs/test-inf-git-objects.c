@@ -97,6 +97,38 @@ test_compares_files (gconstpointer data)
   g_assert_true (inf_tree_remove (dir, NULL));
 }
 
+/* No hash is verified, so a tree can contain itself. */
+static void
+test_work_is_bounded (void)
+{
+  g_autofree char *git = g_find_program_in_path ("git");
+
+  if (!git)
+    {
+      g_test_skip ("git is not installed");
+      return;
+    }
+  g_autofree char *dir = g_dir_make_tmp ("git-objects-XXXXXX", NULL);
+  g_autofree char *objects_dir = g_build_filename (dir, ".git", "objects", NULL);
+  g_autofree char *commit
+      = run (dir, GIT "init -q; cd .git/objects; store='git hash-object --literally -w --stdin';"
+                      "printf '40000 d\\000%020d' 0 | $store -t tree >/dev/null;"
+                      "name=$(printf '30%.0s' $(seq 19)); mv [0-9a-f][0-9a-f]/* tree;"
+                      " mkdir -p 30; mv tree 30/$name;"
+                      "echo tree 30$name | $store -t commit");
+  g_autoptr (InfGitObjects) objects = inf_git_objects_open (objects_dir, commit);
+  g_autoptr (GString) path = g_string_new ("x");
+  guint n_answers = 0;
+
+  for (guint i = 0; i < 1000; i++)
+    g_string_prepend (path, "d/");
+  while (n_answers < 5000 && compare (objects, path->str, "") == INF_GIT_FILE_UNTRACKED)
+    n_answers++;
+  g_assert_cmpuint (n_answers, >, 0);
+  g_assert_cmpint (compare (objects, path->str, ""), ==, INF_GIT_FILE_UNKNOWN);
+  g_assert_true (inf_tree_remove (dir, NULL));
+}
+
 int
 main (int argc, char **argv)
 {
@@ -114,5 +146,6 @@ main (int argc, char **argv)
 
       g_test_add_data_func (path, &storages[i], test_compares_files);
     }
+  g_test_add_func ("/git-objects/work-is-bounded", test_work_is_bounded);
   return g_test_run ();
 }
