@@ -186,9 +186,8 @@ load_bundle (InfBundles *self, const char *path)
       use_locked (self, member);
     }
   /* After a kill during a compaction, this bundle may be the only one that was synced. */
-  if (has_duplicate)
-    syncfs (fd);
-  delete_if_unused (bundle);
+  if (has_duplicate && syncfs (fd) == 0)
+    delete_if_unused (bundle);
 }
 
 /* Reads the indexes of the bundles in @dir, which is created when it is first needed. */
