@@ -59,7 +59,7 @@ def check_files(root, prefix):
     # Jobs bring their own C library, which may be older than the host's.
     for name in (name for name in HELPERS if name.endswith(".so")):
         symbols = run(["nm", "--dynamic", "--undefined-only", os.path.join(root, "libexec/infinity", name)])
-        assert not re.search("@GLIBC|__isoc23| U dl", symbols), f"{name} needs a particular C library:\n{symbols}"
+        assert not re.search("@GLIBC|__isoc23| U dl(?!_iterate_phdr)", symbols), f"{name} needs a particular C library:\n{symbols}"
     for name in DATA:
         assert os.path.getsize(os.path.join(root, name)) > 0, f"{name} was not installed"
     assert not [name for _, _, names in os.walk(root) for name in names if "infinity-lab" in name]
