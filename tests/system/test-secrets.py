@@ -8,7 +8,7 @@ import os
 import sys
 
 sys.dont_write_bytecode = True
-from array_grid import expect, run_cases
+from array_grid import HOLD, await_value, expect, run_cases
 
 HIDDEN = """.env .env.local .netrc .envrc .Renviron .git-credentials .npmrc .pypirc .pgpass .my.cnf
     .bash_history .Rhistory .vault-token .s3cfg .kube/config .docker/config.json .config/gh/hosts.yml
@@ -108,6 +108,17 @@ def outputs_of_predecessors(grid):
     expect_offered(grid, "./last", "secret token.txt")
     grid.write("token.txt", "4\n")
     expect_offered(grid, "--after c ./last", "token.txt")
+
+
+def outputs_of_an_unfinished_predecessor(grid):
+    grid.script("first", f"if [ $SLURM_ARRAY_TASK_ID = 1 ]; then echo 1 >token.txt; else {HOLD}; fi")
+    grid.script("last", "cat tok*.txt >seen")
+    grid.type("infinity submit --name early --array 1-2 ./first")
+    await_value(lambda: (grid.folder / "token.txt").exists(), True)
+    grid.type("infinity submit --name late --after early ./last")
+    grid.finish("early")
+    grid.type("infinity job wait late")
+    expect(grid.read("seen"), "1\n")
 
 
 def named_files(grid):
@@ -243,4 +254,5 @@ if __name__ == "__main__":
                        plain_scripts_use_no_mpi, returned_marker_of_a_venv, outputs_name_nothing,
                        directives_send_no_secrets, outputs_in_general_folders, venvs,
                        private_file_of_a_pattern, private_by_name_size_or_folder, many_private_files,
-                       secret_in_an_activation_script, outputs_of_predecessors, names_forge_no_hints]}, n_hosts=2)
+                       secret_in_an_activation_script, outputs_of_predecessors,
+                       outputs_of_an_unfinished_predecessor, names_forge_no_hints]}, n_hosts=2)

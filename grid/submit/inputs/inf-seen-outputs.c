@@ -12,7 +12,7 @@
 
 typedef struct
 {
-  GPtrArray *results; /* the InfResultManifest that own the keys of the next two */
+  GPtrArray *lists; /* each InfTree that owns keys of the next two */
   GHashTable *sizes;
   GHashTable *hashes;
   InfFileTree *tree;
@@ -25,20 +25,28 @@ outputs_clear (Outputs *self)
 {
   g_hash_table_unref (self->sizes);
   g_hash_table_unref (self->hashes);
-  g_ptr_array_unref (self->results);
+  g_ptr_array_unref (self->lists);
   inf_file_tree_free (self->tree);
   g_free (self->hashes_path);
 }
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (Outputs, outputs_clear)
 
+/* Outputs reach the user's folder before their result is finished, and has a manifest. */
 static void
-add_result (Outputs *self, InfResultManifest *result)
+add_result (Outputs *self, InfResults *results, const char *name)
 {
-  g_ptr_array_add (self->results, result);
-  for (guint i = 0; i < result->outputs->len; i++)
+  g_autoptr (InfResultManifest) finished = inf_results_load (results, name, NULL);
+  g_autoptr (InfResultMerger) merger = inf_result_merger_new (results);
+  const InfTree *outputs
+      = finished ? finished->outputs : inf_result_merger_read (merger, name, NULL);
+
+  if (!outputs)
+    return;
+  g_ptr_array_add (self->lists, g_ptr_array_ref ((InfTree *)outputs));
+  for (guint i = 0; i < outputs->len; i++)
     {
-      InfTreeEntry *output = result->outputs->pdata[i];
+      InfTreeEntry *output = outputs->pdata[i];
 
       if (output->kind != INF_ENTRY_FILE)
         continue;
@@ -90,7 +98,7 @@ inf_seen_outputs_find (const GPtrArray *paths, const InfJobFindings *findings,
 {
   GPtrArray *seen = g_ptr_array_new_null_terminated (1, g_free, TRUE);
   g_auto (Outputs) self = {
-    .results = g_ptr_array_new_with_free_func (inf_record_unref),
+    .lists = g_ptr_array_new_with_free_func ((GDestroyNotify)g_ptr_array_unref),
     .sizes = g_hash_table_new (g_int64_hash, g_int64_equal),
     .hashes = g_hash_table_new (inf_object_id_hash, inf_object_id_equal),
     .tree = inf_file_tree_new (),
@@ -99,12 +107,7 @@ inf_seen_outputs_find (const GPtrArray *paths, const InfJobFindings *findings,
   };
 
   for (char **name = findings->predecessors; *name; name++)
-    {
-      InfResultManifest *result = inf_result_merger_load (context->results, *name, NULL);
-
-      if (result)
-        add_result (&self, result);
-    }
+    add_result (&self, context->results, *name);
   for (guint i = 0; i < paths->len; i++)
     {
       InfFile *file = inf_file_tree_lookup (self.tree, NULL, paths->pdata[i], NULL);
