@@ -229,7 +229,7 @@ test_submitter_out_of_space (void)
                                    NULL),
                    ==, 0);
   g_autoptr (InfLabProcess) run
-      = grid_spawn (grid, "oak", "run", "run", payload, "output", "40", NULL);
+      = grid_spawn (grid, "oak", "run", "run", "--no-software", payload, "output", "40", NULL);
   grid_poll (reports_no_space, grid, GRID_TIMEOUT_MS, "'run' reports the lack of disk space");
   g_assert_cmpint (
       lab_fixture_sh (grid->lab, "oak",

@@ -56,8 +56,16 @@ def wait_until(what, condition):
         time.sleep(0.05)
 
 
+def list_large_objects(lab, host):
+    """Leaves out cached software, which has a second link in its tree."""
+    return set(type_on(lab, host, "find $INFINITY_HOME/objects -type f -links 1 -size +1M -printf '%f '").split())
+
+
 def content_is_downloaded_once(lab):
     """Concurrent and repeated jobs use the first download. Another submitter sends its own."""
+    # A submitter saves the system's libraries that no package owns.
+    type_on(lab, SUBMITTER, "infinity run -q /bin/sh -c 'cat /dev/null | sha256sum'")
+    saved = list_large_objects(lab, SUBMITTER)
     directory, job = make_software(lab, "once", 40 * MB)
     before = count_received(lab, "ash")
     printed = type_on(lab, SUBMITTER, f"infinity run -q -N 2 {job} & infinity run -q -N 2 {job}; wait $!")
@@ -67,9 +75,7 @@ def content_is_downloaded_once(lab):
     assert checksum(directory) in type_on(lab, SUBMITTER, f"infinity run --host ash {job}")
     assert count_received(lab, "ash") - first < 5 * MB
     assert checksum(directory) in type_on(lab, "elm", f"infinity run --host ash {job}")
-    # Cached software has a second link, in its tree.
-    wait_until("the packs are removed", lambda: not any(
-        type_on(lab, host, "find $INFINITY_HOME/objects -type f -links 1 -size +1M") for host in lab.hosts))
+    wait_until("the packs are removed", lambda: all(list_large_objects(lab, host) <= saved for host in lab.hosts))
 
 
 def hosts_serve_packs(lab):
