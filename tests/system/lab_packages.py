@@ -5,10 +5,11 @@ import subprocess
 import tempfile
 
 # An ordinary user cannot copy root's files and directories up, so the upper layers start with those
-# that dpkg and ldconfig write to. An overlay hides the mounts below it, such as /etc/hosts.
+# that dpkg and ldconfig write to. An overlay hides the mounts below it, such as /etc/hosts. The
+# libraries' folder must have the same owner as /usr, or its unpackaged files would count as private.
 MAKE_PRIVATE = """
 mkdir /run/packages; mount -t tmpfs tmpfs /run/packages; cd /run/packages; umask 022
-mkdir -p usr/bin usr/lib usr/share etc var/lib/dpkg/info var/lib/dpkg/updates var/lib/dpkg/triggers
+mkdir -p usr/bin usr/lib/$(uname -m)-linux-gnu usr/share etc var/lib/dpkg/info var/lib/dpkg/updates var/lib/dpkg/triggers
 cp /etc/hosts /etc/hostname /etc/ld.so.cache etc
 (cd var/lib/dpkg; cp /var/lib/dpkg/status .; touch lock lock-frontend triggers/Lock triggers/Unincorp)
 for dir in usr etc var/lib/dpkg; do
