@@ -270,12 +270,13 @@ add_library_aliases (InfPackageSet *self, InfFile *library)
     }
 }
 
-/* If the administrator has added libfoo.so.1.3, ldconfig points the package's libfoo.so.1 to it. */
+/* If the administrator has added libfoo.so.1.3, ldconfig points the package's libfoo.so.1 to it.
+ * Outside /usr, such a file is not system software. */
 static gboolean
 is_version_of_library (const InfFile *file, const InfFile *link)
 {
   return file->parent == link->parent && strstr (link->name, ".so.")
-         && g_str_has_prefix (file->name, link->name);
+         && g_str_has_prefix (file->name, link->name) && inf_file_is_below_path (file, "/usr");
 }
 
 /* Packages link to settings and data that their installation scripts write. */

@@ -731,16 +731,26 @@ test_adds_generated_files (Fixture *f, gconstpointer data)
                   "!@/p/unrelated");
 }
 
+#define ZLIB_LINK "/usr/lib/x86_64-linux-gnu/libz.so.1"
+
+/* The fake package owns only the link of a real library. */
 static void
 test_adds_newer_library_of_link (Fixture *f, gconstpointer data)
 {
+  g_autofree char *library = realpath (ZLIB_LINK, NULL);
+
+  if (!library)
+    {
+      g_test_skip ("needs Debian on x86-64");
+      return;
+    }
   install (f, "app", "installed", "Section: x");
-  shell (f, "cd p; touch liba.so.1.2 liba.so.1.3 libb.so.1.3 notes; chmod 600 libb.so.1.3;"
-            "ln -s liba.so.1.3 liba.so.1; ln -s libb.so.1.3 libb.so.1; ln -s notes libc.so.1;"
-            "printf '@/p/%s\\n' liba.so.1.2 liba.so.1 libb.so.1 libc.so.1 >>../db/info/app.list");
+  shell (f, "touch p/liba.so.1.3; ln -s liba.so.1.3 p/liba.so.1;"
+            "printf '%s\\n' @/p/liba.so.1 " ZLIB_LINK " >>db/info/app.list");
   set_with (f, "app");
   find (f, "/bin/true");
-  assert_sent (f, "@/p/liba.so.1.3 !@/p/libb.so.1.3 !@/p/notes");
+  assert_sent (f, library);
+  assert_sent (f, "!@/p/liba.so.1.3");
 }
 
 /* The fake packages own only one file of a real directory. */
