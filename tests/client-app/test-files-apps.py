@@ -21,6 +21,10 @@ NOTE = b"a file in a shared folder\n"
 LARGE = bytes(range(1, 256)) * 65793  # 16 MiB, which is sent in chunks
 
 
+def set_upload_rate(infinity, rate):
+    subprocess.run([infinity, "host", "set", "--upload-rate", rate], check=True, stdout=subprocess.DEVNULL)
+
+
 def in_client_app(client, infinity):
     """Runs on oak. The two sides synchronize only through the files."""
     steps = Steps()
@@ -43,12 +47,13 @@ def in_client_app(client, infinity):
             app.wait("the copy", lambda: (HOME / "copy.txt").exists())
             assert (HOME / "copy.txt").read_bytes() == NOTE
         with steps.step("sends a file, with progress"):
-            subprocess.run([infinity, "host", "set", "--upload-rate", "4M"], check=True, stdout=subprocess.DEVNULL)
+            set_upload_rate(infinity, "200K")
             app.press("Send File…")
             app.press("Choose File…")
             app.type_location("Send to elm", str(HOME / "large.bin"))
             app.press("Send")
             app.wait_shows("MiB to elm")
+            set_upload_rate(infinity, "100M")
             app.wait_shows("Sent to elm")
     print(f"1..{steps.number}", flush=True)
     return 0
