@@ -32,7 +32,7 @@ outputs_clear (Outputs *self)
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (Outputs, outputs_clear)
 
-/* Outputs reach the user's folder before their result is finished, and has a manifest. */
+/* Outputs reach the user's folder before their result has a manifest. */
 static void
 add_result (Outputs *self, InfResults *results, const char *name)
 {
