@@ -59,6 +59,16 @@ def submodule_is_not_called_committed(grid):
     assert code.endswith("?") and grid.type("git rev-parse HEAD").startswith(code[:-1]), code
 
 
+def large_source_is_not_called_committed(grid):
+    grid.write("sim.py", SIM)
+    grid.type(f"truncate -s 9M libsim.so; {GIT} init -q; {GIT} add sim.py; {GIT} commit -qm first")
+    grid.type("infinity run --name library python3 sim.py 1 2")
+    grid.type("yes '# a' | head -c 9M >tables.py; infinity run --name source python3 sim.py 1 2")
+    (library,), (source,) = list_cells(grid, "table library-1 source-1", "code")
+    assert grid.type("git rev-parse HEAD").startswith(library), library
+    expect(source, library + "?")
+
+
 def diff_shows_what_ran(grid):
     grid.write("sim.py", "import model\nsteps = 100\n")
     grid.write("model.py", "")
@@ -168,4 +178,4 @@ def bad_requests(grid):
 
 run_cases({"table": [diff_shows_what_ran, diff_hides_secrets, diff_has_the_named_files,
                      retried_array_has_no_single_code, week_of_jobs, variables_and_secrets, text_stays_text, arrays_and_lines, scripts_and_steps,
-                     submodule_is_not_called_committed, bad_requests]}, n_hosts=2)
+                     submodule_is_not_called_committed, large_source_is_not_called_committed, bad_requests]}, n_hosts=2)

@@ -17,6 +17,7 @@
 
 #define MAX_FILES 5000
 #define MAX_FILE_BYTES (8 << 20)
+#define SAMPLE_BYTES 4096
 #define MAX_TOTAL_BYTES (64 << 20)
 #define ID_DIGITS 32
 
@@ -32,18 +33,20 @@ typedef struct
   gboolean is_unsure;
 } Search;
 
-/* Returns: (transfer full) (nullable): the content of a regular file that is not too large */
+/* Returns: (transfer full) (nullable): the content of a regular file; only its start if it is too
+ *   large, which sets @is_sample */
 static GBytes *
-read_file (const char *path)
+read_file (const char *path, bool *is_sample)
 {
   inf_autofd int fd = open (path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
   struct stat info;
 
-  if (fd < 0 || fstat (fd, &info) != 0 || !S_ISREG (info.st_mode) || info.st_size > MAX_FILE_BYTES)
+  if (fd < 0 || fstat (fd, &info) != 0 || !S_ISREG (info.st_mode))
     return NULL;
-  gsize size_bytes = (gsize)info.st_size;
+  *is_sample = info.st_size > MAX_FILE_BYTES;
+  gsize size_bytes = *is_sample ? SAMPLE_BYTES : (gsize)info.st_size;
   g_autofree char *data = g_malloc (size_bytes + 1);
-  if (read (fd, data, size_bytes) != info.st_size)
+  if (read (fd, data, size_bytes) != (gssize)size_bytes)
     return NULL;
   return g_bytes_new_take (g_steal_pointer (&data), size_bytes);
 }
@@ -62,12 +65,18 @@ static void
 add_file (Search *search, const char *source, gboolean is_code)
 {
   gboolean has_space = search->n_files < MAX_FILES && search->size_bytes < MAX_TOTAL_BYTES;
-  g_autoptr (GBytes) content = has_space ? read_file (source) : NULL;
+  bool is_sample = false;
+  g_autoptr (GBytes) content = has_space ? read_file (source, &is_sample) : NULL;
   const char *path = search->top ? inf_path_get_below (source, search->top) : NULL;
 
   search->is_unsure |= !has_space;
   if (!content)
     return;
+  if (is_sample)
+    {
+      search->is_unsure |= is_code && is_text (content);
+      return;
+    }
   search->n_files++;
   search->size_bytes += g_bytes_get_size (content);
   InfGitFileState state = path && search->objects
