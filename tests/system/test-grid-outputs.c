@@ -18,9 +18,9 @@ test_home_is_in_the_result (void)
       "by-name/elm\nresults/elm\n");
   grid_assert_prints (
       grid,
-      "for o in '' --separate-folders; do infinity run -q --host elm,ash $o ./job; done\n"
+      "for o in '' --separate-folders; do USER=ada infinity run -q --host elm,ash $o ./job; done\n"
       "cd $INFINITY_HOME/results; echo $(ls job-[12]/outside-workdir$HOME/results | grep -v /)",
-      "*wrote 2 files outside its folders*\nash elm ash elm\n");
+      "*wrote 4 files outside its folders*\nash elm ash elm\n");
 }
 
 static void

@@ -79,15 +79,15 @@ def diff_shows_what_ran(grid):
     grid.write("-new file.py", "added\n")
     grid.write("large.py", "# b\n" * 100000)
     grid.write("data.txt", "no code\n")
-    grid.type("rm old.sh; infinity run --name two -x API_TOKEN=third-secret --with bc python3 sim.py 3")
-    grid.type("infinity run --name same -x API_TOKEN=third-secret --with bc python3 sim.py 3; echo later >sim.py")
+    grid.type("rm old.sh; infinity run --name two -x API_TOKEN=third-secret --with make python3 sim.py 3")
+    grid.type("infinity run --name same -x API_TOKEN=third-secret --with make python3 sim.py 3; echo later >sim.py")
 
     found = {(row["kind"], row["path"]): row["lines"] for row in grid.query("job diff one-1_2 two-1")}
     expect(sorted(found), [("added", "-new file.py"), ("changed", "large.py"), ("changed", "sim.py"), ("command", ""),
                            ("removed", "old.sh"), ("software", ""), ("variables", "")])
     expect(found["variables", ""], "-API_TOKEN=(hidden)\n-SEED=1\n+API_TOKEN=(hidden)\n")
     assert re.fullmatch(r"-\S+ sim.py {a} --password \(hidden\)\n---sweep a=1,2\n\+\S+ sim.py 3\n", found["command", ""]), found
-    assert re.match(r"\+bc \d", found["software", ""]), found
+    assert re.match(r"\+make \d", found["software", ""]), found
     expect(found["changed", "large.py"], "")
     printed = grid.type("infinity job diff one-1 two-1")
     assert "\n import model\n-steps = 100\n+steps = 400 # " in printed, printed
