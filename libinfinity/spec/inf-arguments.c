@@ -3,6 +3,7 @@
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "libinfinity/spec/inf-job-folder.h"
 
+#include <glob.h>
 #include <string.h>
 
 /* Later tasks rarely name other folders, and checking them would only cost time. */
@@ -71,6 +72,32 @@ words_name_path_in (const InfJobSpec *spec, char **words, const char *dir)
   return FALSE;
 }
 
+static bool
+is_pattern_in (const InfJobSpec *spec, const char *word, const char *dir)
+{
+  g_autofree char *path = g_canonicalize_filename (word, spec->working_dir);
+
+  if (!strpbrk (word, "*?[") || !inf_path_is_within (path, dir))
+    return false;
+  g_autofree char *pattern = inf_array_anchor_pattern (spec, word);
+  glob_t found = {};
+  bool has_match = glob (pattern, GLOB_BRACE | GLOB_NOSORT, NULL, &found) == 0;
+  globfree (&found);
+  return has_match;
+}
+
+/* Without its folder, a pattern would silently match fewer files in the job. */
+static bool
+has_pattern_in (const InfJobSpec *spec, guint command, const char *dir)
+{
+  g_auto (GStrv) words = inf_array_list_words (spec, command, NULL);
+
+  for (char **word = words; *word; word++)
+    if (is_pattern_in (spec, *word, dir))
+      return true;
+  return false;
+}
+
 /* In an array, the words of `sh -c` count too. */
 static gboolean
 task_names_path_in (const InfJobSpec *spec, guint command, const char *value, guint number,
@@ -89,8 +116,8 @@ task_names_path_in (const InfJobSpec *spec, guint command, const char *value, gu
   return words_name_path_in (spec, words, dir);
 }
 
-/* Returns: whether an argument names an existing path in @dir, which contains the working
- *   directory. Blocks */
+/* Returns: whether an argument names or matches an existing path in @dir, which contains the
+ *   working directory. Blocks */
 gboolean
 inf_arguments_name_path_in (const InfJobSpec *spec, const char *dir)
 {
@@ -101,7 +128,8 @@ inf_arguments_name_path_in (const InfJobSpec *spec, const char *dir)
 
   for (guint command = 0; command <= spec->commands->len; command++)
     {
-      if (words_name_path_in (spec, inf_job_spec_get_args (spec, command), dir))
+      if (words_name_path_in (spec, inf_job_spec_get_args (spec, command), dir)
+          || has_pattern_in (spec, command, dir))
         return TRUE;
       for (guint i = 0; i < n_tasks; i++)
         {

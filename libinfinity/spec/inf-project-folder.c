@@ -16,7 +16,7 @@
 #include <unistd.h>
 
 /* A job runs in a copy of its project folder, which is the working directory or a parent, and its
- * outputs are copied back there. These functions may block, but never read a directory. */
+ * outputs are copied back there. These functions may block. */
 
 #define LARGE_FILES 10000
 #define LARGE_BYTES (100 * 1024 * 1024)

@@ -206,6 +206,15 @@ def unprintable_names(grid):
     assert "cannot send input '" in grid.type(f"{RUN} /bin/true 2>&1", status=125)
 
 
+def pattern_sends_the_project(grid):
+    grid.type("mkdir 'a [1]'; cd 'a [1]'; seq 2 >a.dat; seq 3 >b.dat; echo secret >.env")
+    expect(grid.type(f"cd 'a [1]'; {RUN} -q /bin/sh -c 'cat a.dat *.dat | wc -l'"), "7\n")
+    expect(list_sent(grid, "/bin/sh -c 'echo $(cat ?.dat)'", "'a [1]'"), ["a.dat", "b.dat"])
+    for code in "cat *.csv", "echo $((2 * 3)) $?", "case 1 in *) ;; esac", "ls /usr/*":
+        expect(list_sent(grid, f"/bin/sh -c '{code}'", "'a [1]'"), [])
+    expect(list_sent(grid, "--no-project /bin/sh -c 'cat *.dat'", "'a [1]'"), [])
+
+
 def wait_for_several(grid):
     for status in 0, 3, 4:
         grid.type(f"infinity submit --no-software --name ends{status} /bin/sh -c 'exit {status}'")
@@ -244,5 +253,5 @@ if __name__ == "__main__":
     run_cases({"all": [one_question, approval_is_for_one_folder, advice_works, large_projects, inputs_always_add,
                        markers, markers_of_the_wrong_kind, paths_that_are_never_offered, scratch_is_not_special, file_of_another_repository,
                        other_ways_to_name_a_path,
-                       links_stay_links, retries_ask_too, unprintable_names, wait_for_several,
+                       links_stay_links, retries_ask_too, unprintable_names, pattern_sends_the_project, wait_for_several,
                        parent_as_input, git_head]}, n_hosts=2)
