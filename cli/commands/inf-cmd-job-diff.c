@@ -65,7 +65,8 @@ run_diff (char **arguments, GError **error)
     return INF_EXIT_FAILURE;
   if (differences->len == 0)
     {
-      inf_terminal_message ("The jobs have the same command, variables, software and code.");
+      inf_terminal_message ("The jobs have the same command, variables, software and code. "
+                            "Data files are not compared.");
       return INF_EXIT_SUCCESS;
     }
 

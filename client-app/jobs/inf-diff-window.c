@@ -101,7 +101,8 @@ on_compared (GObject *source, GAsyncResult *result, gpointer user_data)
     }
   else if (differences->len == 0)
     show_status (self, _ ("No Differences"),
-                 _ ("The jobs have the same command, variables, software and code"));
+                 _ ("The jobs have the same command, variables, software and code. "
+                    "Data files are not compared."));
   else
     show_differences (self, differences);
 }
