@@ -209,10 +209,10 @@ def unprintable_names(grid):
 def pattern_sends_the_project(grid):
     grid.type("mkdir 'a [1]'; cd 'a [1]'; seq 2 >a.dat; seq 3 >b.dat; echo secret >.env")
     expect(grid.type(f"cd 'a [1]'; {RUN} -q /bin/sh -c 'cat a.dat *.dat | wc -l'"), "7\n")
-    expect(list_sent(grid, "/bin/sh -c 'echo $(cat ?.dat)'", "'a [1]'"), ["a.dat", "b.dat"])
+    expect(list_sent(grid, "sh -c 'echo $(cat ?.dat)'", "'a [1]'"), ["a.dat", "b.dat"])
     for code in "cat *.csv", "echo $((2 * 3)) $?", "case 1 in *) ;; esac", "ls /usr/*":
-        expect(list_sent(grid, f"/bin/sh -c '{code}'", "'a [1]'"), [])
-    expect(list_sent(grid, "--no-project /bin/sh -c 'cat *.dat'", "'a [1]'"), [])
+        expect(list_sent(grid, f"sh -c '{code}'", "'a [1]'"), [])
+    expect(list_sent(grid, "--no-project sh -c 'cat *.dat'", "'a [1]'"), [])
 
 
 def wait_for_several(grid):
