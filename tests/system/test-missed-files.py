@@ -198,9 +198,10 @@ int main (void) {
 
 
 def scratch_is_recorded(case):
-    case.write("job", "#!/bin/sh\nfor top in scratch tmp; do test -e /$top/me/in.dat; done\n"
+    case.write("job", "#!/bin/sh\nfor top in scratch tmp; do test -e /$top/ada-scratch/in.dat; done\n"
                       "tr '\\0' '\\n' </infinity/lookups | grep -a /in.dat\n")
-    assert run(case, "-q ./job") == "/scratch/me/in.dat\n/tmp/me/in.dat\n"
+    printed = run(case, "-q ./job")
+    assert printed == "/scratch/ada-scratch/in.dat\n/tmp/ada-scratch/in.dat\n", printed
 
 
 def scratch_of_a_tool_is_not_named(case):

@@ -138,12 +138,13 @@ def paths_that_are_never_offered(grid):
 
 def scratch_is_not_special(grid):
     """A folder there is offered, reported as missed, and written back."""
-    grid.type("mkdir -p /tmp/me/in /tmp/me/other; echo 7 >/tmp/me/in/a; touch /tmp/me/other/b .infinityignore")
-    grid.script("job.sh", "cat /tmp/me/in/a >/tmp/me/in/out; cat $(echo /tmp /me/other/b | tr -d ' '); ls /tmp/me/in; echo")
-    expect(grid.list_offers("./job.sh"), ["/tmp/me/in"])
+    grid.type("touch .infinityignore; mkdir /tmp/ada-scratch; cd /tmp/ada-scratch; mkdir in other; echo 7 >in/a; touch other/b")
+    grid.script("job.sh", "cat /tmp/ada-scratch/in/a >/tmp/ada-scratch/in/out; "
+                          "cat $(echo /tmp /ada-scratch/other/b | tr -d ' '); ls /tmp/ada-scratch/in; echo")
+    expect(grid.list_offers("./job.sh"), ["/tmp/ada-scratch/in"])
     printed = grid.answer("y", "infinity run ./job.sh")
-    assert "looked for /tmp/me/other" in printed, printed
-    expect(grid.type("cat /tmp/me/in/out; rm -r /tmp/me"), "7\n")
+    assert "looked for /tmp/ada-scratch/other" in printed, printed
+    expect(grid.type("cat /tmp/ada-scratch/in/out; rm -r /tmp/ada-scratch"), "7\n")
 
 
 def file_of_another_repository(grid):
