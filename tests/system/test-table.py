@@ -69,6 +69,13 @@ def large_source_is_not_called_committed(grid):
     expect(source, library + "?")
 
 
+def large_source_has_versions(grid):
+    grid.write("sim.py", SIM)
+    for name in "first", "second":
+        grid.type(f"yes '# {name}' | head -c 9M >tables.py; infinity run --name {name} python3 sim.py 1 2")
+    expect(list_cells(grid, "table first-1 second-1", "code"), [("v1",), ("v2",)])
+
+
 def diff_shows_what_ran(grid):
     grid.write("sim.py", "import model\nsteps = 100\n")
     grid.write("model.py", "")
@@ -178,4 +185,4 @@ def bad_requests(grid):
 
 run_cases({"table": [diff_shows_what_ran, diff_hides_secrets, diff_has_the_named_files,
                      retried_array_has_no_single_code, week_of_jobs, variables_and_secrets, text_stays_text, arrays_and_lines, scripts_and_steps,
-                     submodule_is_not_called_committed, large_source_is_not_called_committed, bad_requests]}, n_hosts=2)
+                     submodule_is_not_called_committed, large_source_has_versions, large_source_is_not_called_committed, bad_requests]}, n_hosts=2)

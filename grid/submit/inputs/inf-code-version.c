@@ -8,6 +8,7 @@
 #include "libinfinity/spec/inf-work-tree.h"
 
 #include <fcntl.h>
+#include <stdint.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -60,6 +61,21 @@ is_text (GBytes *content)
   return size_bytes == 0 || !memchr (data, '\0', size_bytes);
 }
 
+/* Code that is not read must still tell two versions apart. */
+static void
+add_unread (Search *search, const char *source)
+{
+  struct stat info;
+
+  search->is_unsure = TRUE;
+  if (stat (source, &info) != 0)
+    return;
+  g_autofree char *stamp
+      = g_strdup_printf ("%jd %jd.%ld %s", (intmax_t)info.st_size, (intmax_t)info.st_mtim.tv_sec,
+                         info.st_mtim.tv_nsec, source);
+  g_checksum_update (search->checksum, (const guchar *)stamp, (gssize)strlen (stamp) + 1);
+}
+
 /* @is_code: unless it is, the file counts only if Git tracks it, because it may be an output */
 static void
 add_file (Search *search, const char *source, gboolean is_code)
@@ -70,13 +86,10 @@ add_file (Search *search, const char *source, gboolean is_code)
   const char *path = search->top ? inf_path_get_below (source, search->top) : NULL;
 
   search->is_unsure |= !has_space;
-  if (!content)
+  if (is_code && (!has_space || (content && is_sample && is_text (content))))
+    add_unread (search, source);
+  if (!content || is_sample)
     return;
-  if (is_sample)
-    {
-      search->is_unsure |= is_code && is_text (content);
-      return;
-    }
   search->n_files++;
   search->size_bytes += g_bytes_get_size (content);
   InfGitFileState state = path && search->objects
