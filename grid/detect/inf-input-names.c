@@ -10,6 +10,7 @@
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-script-text.h"
 
+#include <glob.h>
 #include <string.h>
 
 /* Later tasks rarely name other folders, and reading them would delay the submission. */
@@ -83,7 +84,7 @@ inf_input_names_get_mentions (const InfInputNames *self)
   return self->mentions;
 }
 
-/* Returns: (transfer none) (element-type InfMention): the folders that the job may not need */
+/* Returns: (transfer none) (element-type InfMention): the paths that the job may not need */
 const GPtrArray *
 inf_input_names_get_guesses (const InfInputNames *self)
 {
@@ -240,11 +241,10 @@ inf_input_names_mention (InfInputNames *self, const char *path, InfNaming naming
   insert_with_parents (self->mentioned, path, naming);
 }
 
-/* Like inf_input_names_mention(), for a folder that the job may not need. */
-void
-inf_input_names_guess (InfInputNames *self, const char *path, InfNaming naming, const char *source)
+static void
+add_guess (InfInputNames *self, const char *path, InfNaming naming, const char *source)
 {
-  if (self->guesses->len >= MAX_GUESSES || !g_file_test (path, G_FILE_TEST_IS_DIR))
+  if (self->guesses->len >= MAX_GUESSES)
     return;
   /* Scripts say "." and ".." for many reasons. */
   if (inf_path_is_within (inf_job_spec_get_working_dir (self->spec), path))
@@ -257,6 +257,14 @@ inf_input_names_guess (InfInputNames *self, const char *path, InfNaming naming, 
   g_ptr_array_add (self->guesses, mention);
   if (!g_hash_table_lookup (self->mentioned, path))
     insert_with_parents (self->mentioned, path, INF_NAMED_BY_LINK);
+}
+
+/* Like inf_input_names_mention(), for a folder that the job may not need. */
+void
+inf_input_names_guess (InfInputNames *self, const char *path, InfNaming naming, const char *source)
+{
+  if (g_file_test (path, G_FILE_TEST_IS_DIR))
+    add_guess (self, path, naming, source);
 }
 
 /* Returns: (transfer full) (nullable): the local path of what the job calls @name */
@@ -510,6 +518,12 @@ may_read (const char *real, gpointer user_data)
   return is_allowed;
 }
 
+static InfNaming
+get_naming (const InfShellCommand *command)
+{
+  return command->file ? INF_NAMED_IN_SCRIPT : INF_NAMED_IN_ARGUMENT;
+}
+
 /* A relative name that is missing in the command's folder may be in the job's. Scripts copy their
  * files to a folder that only the job has. */
 static void
@@ -517,7 +531,7 @@ add_path (const char *name, bool is_guess, gpointer user_data)
 {
   const Reading *reading = user_data;
   const InfShellCommand *command = reading->command;
-  InfNaming naming = command->file ? INF_NAMED_IN_SCRIPT : INF_NAMED_IN_ARGUMENT;
+  InfNaming naming = get_naming (command);
   g_autofree char *in_dir
       = *command->dir == '/' ? g_canonicalize_filename (name, command->dir) : NULL;
   g_autofree char *path = in_dir ? locate (reading->names, in_dir) : NULL;
@@ -530,6 +544,50 @@ add_path (const char *name, bool is_guess, gpointer user_data)
     inf_input_names_guess (reading->names, path, naming, command->file);
   else if (path)
     inf_input_names_mention (reading->names, path, naming, command->file);
+}
+
+/* Guesses the matches of the absolute @pattern, if its first wildcard is for the entries of @dir.
+ */
+static void
+add_matches_in (const Reading *reading, const char *pattern, const char *dir)
+{
+  const char *below = dir ? inf_path_get_below (pattern, dir) : NULL;
+
+  if (!below || strcspn (below, "*?[") >= strcspn (below, "/")
+      || reading->gets_file (dir, reading->user_data))
+    return;
+  g_autofree char *anchored = inf_array_anchor_pattern (dir, below);
+  glob_t found = {};
+  int status = glob (anchored, GLOB_BRACE, NULL, &found);
+  for (gsize i = 0; status == 0 && i < found.gl_pathc; i++)
+    {
+      g_autofree char *path = g_canonicalize_filename (found.gl_pathv[i], "/");
+
+      add_guess (reading->names, path, get_naming (reading->command), reading->command->file);
+    }
+  globfree (&found);
+}
+
+/* A pattern usually leads to a question about its folder. The working and the home directory are
+ * never offered, so without this it would silently match fewer files in the job. */
+static void
+add_matches (const Reading *reading)
+{
+  const InfJobSpec *spec = reading->names->spec;
+  const InfShellCommand *command = reading->command;
+
+  /* These patterns are for text. */
+  if (g_strcmp0 (command->argv[0], "[[") == 0)
+    return;
+  for (char **word = command->patterns; *word; word++)
+    {
+      if (**word != '/' && *command->dir != '/')
+        continue;
+      g_autofree char *pattern
+          = g_canonicalize_filename (*word, **word == '/' ? "/" : command->dir);
+      add_matches_in (reading, pattern, spec->working_dir);
+      add_matches_in (reading, pattern, spec->home_dir);
+    }
 }
 
 static void
@@ -549,6 +607,7 @@ on_call (const InfJobCall *call, gpointer user_data)
     return;
   reading->command = call->command;
   inf_shell_paths_find (call->command, add_path, reading);
+  add_matches (reading);
 }
 
 static gboolean

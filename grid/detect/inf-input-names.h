@@ -25,7 +25,7 @@ typedef enum
  * InfMention:
  * @path: absolute and canonical. It exists, and may lead through symbolic links
  * @source: (nullable): the script, variable, list or link that names it
- * @is_guess: whether the job may need nothing there; see #InfShellPathFunc
+ * @is_guess: whether the job may not need it: a match of a pattern, or see #InfShellPathFunc
  * @is_index: whether only the file that it is an index of is named
  */
 typedef struct

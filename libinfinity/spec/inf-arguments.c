@@ -79,7 +79,7 @@ is_pattern_in (const InfJobSpec *spec, const char *word, const char *dir)
 
   if (!strpbrk (word, "*?[") || !inf_path_is_within (path, dir))
     return false;
-  g_autofree char *pattern = inf_array_anchor_pattern (spec, word);
+  g_autofree char *pattern = inf_array_anchor_pattern (spec->working_dir, word);
   glob_t found = {};
   bool has_match = glob (pattern, GLOB_BRACE | GLOB_NOSORT, NULL, &found) == 0;
   globfree (&found);

@@ -322,13 +322,13 @@ escape_pattern (const char *text)
   return g_string_free (pattern, FALSE);
 }
 
-/* Returns: (transfer full): the absolute form of @pattern, for glob() */
+/* Returns: (transfer full): the absolute form of @pattern in @dir, for glob() */
 char *
-inf_array_anchor_pattern (const InfJobSpec *spec, const char *pattern)
+inf_array_anchor_pattern (const char *dir, const char *pattern)
 {
   if (*pattern == '/')
     return g_strdup (pattern);
-  g_autofree char *escaped_dir = escape_pattern (spec->working_dir);
+  g_autofree char *escaped_dir = escape_pattern (dir);
   return g_strconcat (escaped_dir, "/", pattern, NULL);
 }
 
@@ -338,7 +338,7 @@ add_local_matches (GPtrArray *values, const InfJobSpec *spec, GError **error)
 {
   g_autofree char *dir
       = *spec->each == '/' ? g_strdup ("") : g_strconcat (spec->working_dir, "/", NULL);
-  g_autofree char *pattern = inf_array_anchor_pattern (spec, spec->each);
+  g_autofree char *pattern = inf_array_anchor_pattern (spec->working_dir, spec->each);
   glob_t found = { 0 };
   int status = glob (pattern, GLOB_BRACE | GLOB_NOSORT, is_glob_error, &found);
 

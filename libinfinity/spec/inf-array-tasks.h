@@ -13,7 +13,7 @@ const char *inf_array_find_unsupported (const InfJobSpec *spec);
 gboolean inf_array_has_values (const InfJobSpec *spec);
 void inf_array_complete_args (InfJobSpec *spec);
 
-char *inf_array_anchor_pattern (const InfJobSpec *spec, const char *pattern);
+char *inf_array_anchor_pattern (const char *dir, const char *pattern);
 gboolean inf_array_matches_inputs (const InfJobSpec *spec);
 GPtrArray *inf_array_list_values (const InfJobSpec *spec, GError **error);
 gboolean inf_array_count_tasks (const InfJobSpec *spec, InfJobFindings *findings, guint n_values,

@@ -68,7 +68,7 @@ typedef enum
   INF_OFFER_STARTUP,     /* a file that an interpreter reads at its start; the source is the tool */
   INF_OFFER_VARIABLE,    /* the path is its name, and the source is a file that names it */
   INF_OFFER_DESTINATION, /* a job file starts or writes there. The job cannot read it */
-  INF_OFFER_GUESS,       /* the folder of a path that a script computes, or only assigns */
+  INF_OFFER_GUESS,       /* a match of a pattern, or the folder of an uncertain path */
 } InfOfferKind;
 
 /* A path that a job gets only with the user's approval. */

@@ -30,6 +30,8 @@
 #define POSITION_FACTOR G_GUINT64_CONSTANT (1099511628211)
 #define UNKNOWN_ARGS "${" INF_SHELL_ARGS "}"
 #define REDIRECTION "^[0-9&]?(<>|[<>]&|>[>|]?|<)"
+/* Outside quotes, and not after a backslash. */
+#define HAS_WILDCARD "^(?:[^\\\\'\"*?[]|\\\\.|'[^']*+'|\"(?:[^\\\\\"]|\\\\.)*+\")*+[*?[]"
 #define HAS_LATER_VARIABLE "[^\"'=:](?<!\\\\)[$`]|/\"?[$`]"
 
 typedef struct
@@ -129,6 +131,7 @@ command_free (gpointer data)
   g_strfreev (command->words);
   g_strfreev (command->files);
   g_strfreev (command->computed);
+  g_strfreev (command->patterns);
   g_free ((char *)command->dir);
   g_free (command);
 }
@@ -278,8 +281,17 @@ inf_shell_print (InfShell *self, const char *text)
   self->output->was_printed = true;
 }
 
+/* Returns: whether a shell would replace @field, which the word @source has become, with files */
+static bool
+is_pattern (const char *source, const char *field)
+{
+  return strpbrk (field, "*?[") && inf_shell_word_is_known (field)
+         && !inf_environment_is_variable (field) && inf_pattern_matches (HAS_WILDCARD, source);
+}
+
 static void
-add_fields (InfShell *self, const char *source, GPtrArray *fields, GPtrArray *computed)
+add_fields (InfShell *self, const char *source, GPtrArray *fields, GPtrArray *computed,
+            GPtrArray *patterns)
 {
   guint first = fields->len;
 
@@ -295,6 +307,8 @@ add_fields (InfShell *self, const char *source, GPtrArray *fields, GPtrArray *co
         }
       if (!inf_shell_word_is_known (source) && inf_pattern_matches (HAS_LATER_VARIABLE, source))
         g_ptr_array_add (computed, g_strdup (fields->pdata[i]));
+      if (is_pattern (source, fields->pdata[i]))
+        g_ptr_array_add (patterns, g_strdup (fields->pdata[i]));
     }
 }
 
@@ -311,6 +325,7 @@ expand_words (InfShell *self, const InfShellNode *node, InfShellCommand *command
   GPtrArray *words = g_ptr_array_new ();
   GPtrArray *files = g_ptr_array_new ();
   GPtrArray *computed = g_ptr_array_new ();
+  GPtrArray *patterns = g_ptr_array_new ();
 
   for (guint i = 0; i < node->words->len; i++)
     {
@@ -325,13 +340,14 @@ expand_words (InfShell *self, const InfShellNode *node, InfShellCommand *command
         g_ptr_array_add (words, inf_shell_expand_document (&self->expander, source));
       else if (!strpbrk (source, "<>")
                || !g_regex_match (inf_pattern_get (REDIRECTION), source, 0, &match))
-        add_fields (self, source, words, computed);
+        add_fields (self, source, words, computed, patterns);
       else
         {
           g_match_info_fetch_pos (match, 0, NULL, &length);
           bool is_separate = !source[length] && i + 1 < node->words->len;
           i += is_separate ? 1 : 0;
-          add_fields (self, is_separate ? node->words->pdata[i] : source + length, files, computed);
+          add_fields (self, is_separate ? node->words->pdata[i] : source + length, files, computed,
+                      patterns);
           if (*source == '<' && files->len > n_files)
             command->input = files->pdata[n_files];
         }
@@ -339,6 +355,7 @@ expand_words (InfShell *self, const InfShellNode *node, InfShellCommand *command
   command->words = end_list (words);
   command->files = end_list (files);
   command->computed = end_list (computed);
+  command->patterns = end_list (patterns);
 }
 
 /* Returns: (transfer full): the command for the current combination of values */
