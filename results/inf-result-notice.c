@@ -1,6 +1,7 @@
 #include "results/inf-result-notice.h"
 
 #include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-job-name.h"
 #include "libinfinity/spec/inf-workflow-files.h"
 #include "results/inf-export-notices.h"
 #include "results/inf-export-rules.h"
@@ -211,6 +212,19 @@ add_matching (GPtrArray *notices, const InfResultManifest *manifest, OutputFilte
   g_autoptr (GPtrArray) paths = list_matching (manifest, matches);
 
   add (notices, &(InfCause){ code }, paths);
+}
+
+static gboolean
+has_escaped_name (const InfResultManifestOutput *output)
+{
+  return inf_job_path_has_escaped_name (output->entry.path);
+}
+
+/* Reports the outputs that their hosts had to rename. */
+void
+inf_result_notice_add_renamed (GPtrArray *notices, const InfResultManifest *manifest)
+{
+  add_matching (notices, manifest, has_escaped_name, INF_CAUSE_ESCAPED_NAMES);
 }
 
 /* Reports what an export would report, for a job that has no destination. @folder is the result.

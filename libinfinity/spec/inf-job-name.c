@@ -6,6 +6,8 @@
 #include <string.h>
 
 #define FILE_NAME_MAX_BYTES 255
+/* A name that escaping makes too long keeps about this much, and ends with a hash. */
+#define KEPT_BYTES 200
 
 static gboolean
 is_printable (const char *name, gsize length)
@@ -28,6 +30,53 @@ gboolean
 inf_file_name_is_printable (const char *name)
 {
   return is_printable (name, strlen (name));
+}
+
+/* Returns: (transfer full): @name with %XX for "%" and each byte that is not printable UTF-8 */
+char *
+inf_file_name_escape (const char *name)
+{
+  GString *escaped = g_string_new (NULL);
+  gsize kept_bytes = 0;
+
+  for (const char *c = name; *c;)
+    {
+      gsize length = strnlen (c, (gsize)(g_utf8_next_char (c) - c));
+      bool is_kept = *c != '%' && is_printable (c, length);
+
+      if (is_kept)
+        g_string_append_len (escaped, c, (gssize)length);
+      else
+        g_string_append_printf (escaped, "%%%02X", (guchar)*c);
+      c += is_kept ? length : 1;
+      if (escaped->len <= KEPT_BYTES)
+        kept_bytes = escaped->len;
+    }
+  if (escaped->len > FILE_NAME_MAX_BYTES)
+    {
+      g_autofree char *hash = g_compute_checksum_for_string (G_CHECKSUM_SHA256, name, -1);
+
+      g_string_truncate (escaped, kept_bytes);
+      g_string_append_printf (escaped, "%%FF%.32s", hash);
+    }
+  return g_string_free (escaped, FALSE);
+}
+
+/* Returns: whether a part of @path looks like an unprintable name after inf_file_name_escape() */
+bool
+inf_job_path_has_escaped_name (const char *path)
+{
+  if (!strchr (path, '%'))
+    return false;
+  g_auto (GStrv) names = g_strsplit (path, "/", -1);
+  for (char **name = names; *name; name++)
+    {
+      g_autofree char *original = g_uri_unescape_string (*name, "/");
+
+      if (original && !inf_file_name_is_printable (original))
+        return true;
+    }
+  return false;
 }
 
 /* Returns whether @name is safe to use as a file name on hosts and on the submitter, and to

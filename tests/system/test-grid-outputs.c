@@ -222,7 +222,7 @@ static void
 test_lost_output_is_an_error (void)
 {
   grid_assert_prints (grid,
-                      "job 'echo 1 | tee good >$(printf \"bad\\\\377\")'\n"
+                      "job 'echo 1 | tee good >.infinity-bad'\n"
                       "infinity run -q --name lost ./job; echo $?",
                       "Error: 1 of the job's files could not be retrieved*\n125\n");
   grid_assert_prints (grid, "infinity run -q --retrieve good ./job; echo $?", "0\n");

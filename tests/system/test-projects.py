@@ -213,7 +213,32 @@ def pattern_sends_the_project(grid):
     expect(list_sent(grid, "sh -c 'echo $(cat ?.dat)'", "'a [1]'"), ["a.dat", "b.dat"])
     for code in "cat *.csv", "echo $((2 * 3)) $?", "case 1 in *) ;; esac", "ls /usr/*":
         expect(list_sent(grid, f"sh -c '{code}'", "'a [1]'"), [])
-    expect(list_sent(grid, "--no-project sh -c 'cat *.dat'", "'a [1]'"), [])
+
+
+def pattern_without_a_project(grid):
+    count = "/bin/sh -c 'cat a.dat *.dat | wc -l'"
+    grid.type("mkdir 'a [1]'; for d in 'a [1]' ~; do seq 2 >\"$d/a.dat\"; seq 3 >\"$d/b.dat\"; done")
+    refusal = expect_message(grid, f"cd 'a [1]'; {RUN} --no-project {count}", "a [1]/b.dat'", status=125)
+    assert "a.dat" not in refusal, refusal
+    expect(grid.type(f"cd 'a [1]'; {RUN} -q --no-project -i b.dat {count}"), "7\n")
+
+    for code in r"expr 2 \* 3", 'echo "*" $((2 * 3))', "a=*.dat", "[[ a == * ]]", "cd $(mktemp -d); rm *":
+        expect(list_sent(grid, f"bash -c '{code}'", "~"), [])
+    expect(grid.list_offers("sh -c 'cat ~/?.dat'", "cd 'a [1]'"), ["/home/owner/a.dat", "/home/owner/b.dat"])
+    expect(grid.list_offers(count, "cd"), ["/home/owner/b.dat"])
+    grid.answer("y", f'cd; {RUN} /bin/sh -c "cat a.dat *.dat | wc -l >count"')
+    expect(grid.type("cat ~/count; rm ~/count ~/?.dat"), "7\n")
+
+
+def unprintable_outputs(grid):
+    grid.script("job", r"""echo $1 >"$(printf 'caf\351.txt')"; d=$(printf '5%%\r'); mkdir "$d"; echo $1 >"$d/$1" """)
+    for number in 1, 2:
+        expect_message(grid, f"{RUN} ./job {number}", f"not printable UTF-8: 5%25%0D/{number} and caf%E9.txt")
+        expect(grid.read("caf%E9.txt"), f"{number}\n")
+    expect(grid.type("cat 5%25%0D/*"), "1\n2\n")
+    grid.type(f"""{RUN} --array 1-2 /bin/sh -c 'echo {{}} >"$(printf "task{{}}\\t")"'""")
+    expect(grid.type("cat task1%09 task2%09"), "1\n2\n")
+    assert "renamed" not in grid.type(f"{RUN} /bin/touch a%20b 100% 2>&1")
 
 
 def wait_for_several(grid):
@@ -254,5 +279,6 @@ if __name__ == "__main__":
     run_cases({"all": [one_question, approval_is_for_one_folder, advice_works, large_projects, inputs_always_add,
                        markers, markers_of_the_wrong_kind, paths_that_are_never_offered, scratch_is_not_special, file_of_another_repository,
                        other_ways_to_name_a_path,
-                       links_stay_links, retries_ask_too, unprintable_names, pattern_sends_the_project, wait_for_several,
+                       links_stay_links, retries_ask_too, unprintable_names, unprintable_outputs,
+                       pattern_sends_the_project, pattern_without_a_project, wait_for_several,
                        parent_as_input, git_head]}, n_hosts=2)

@@ -555,6 +555,8 @@ typedef struct
   guint64 batch_bytes;  /* how much more it may copy before the free space is checked again */
   GPtrArray *postponed; /* of Postponed; NULL while those are being collected */
   gboolean has_dropped; /* some of their files did not fit into the list */
+  InfTree *renamed;     /* the outputs with an escaped name in their path, until they are listed */
+  bool is_renaming;     /* the current path has such a name */
 
   /* If the list is full, the files that the job has not asked for give way to the others. */
   gboolean prefers_wanted;
@@ -641,12 +643,17 @@ add_output (Walk *walk, const InfTreeEntry *entry)
 {
   InfTree *listed = walk->files->files;
 
+  if (walk->is_renaming && walk->renamed->len < INF_FILE_LIST_MAX_FILES)
+    {
+      inf_tree_add (walk->renamed, entry);
+      return;
+    }
   if (is_full (walk) && walk->n_wanted < listed->len && is_wanted (walk, entry->path))
     {
       leave_out (walk, inf_tree_get (listed, walk->n_wanted)->path);
       g_ptr_array_remove_index_fast (listed, walk->n_wanted);
     }
-  if (is_full (walk))
+  if (is_full (walk) || walk->is_renaming)
     leave_out (walk, entry->path);
   else
     inf_tree_add (listed, entry);
@@ -946,10 +953,10 @@ may_hold (char **patterns, int dir_fd, const char *name, const char *path)
          && fstatat (dir_fd, name, &info, AT_SYMLINK_NOFOLLOW) == 0 && S_ISDIR (info.st_mode);
 }
 
+/* @place: where the list has the entry */
 static gboolean
-collect_entry (Walk *walk, int dir_fd, const char *name, const char *prefix, GError **error)
+collect_entry_as (Walk *walk, int dir_fd, const char *name, const char *place, GError **error)
 {
-  g_autofree char *place = g_strconcat (prefix, "/", name, NULL);
   g_autofree char *path = inf_job_path_from_absolute (walk->dir->working_dir, place);
   InfMissingReason reason = INF_MISSING_SPECIAL;
   struct stat info;
@@ -973,7 +980,7 @@ collect_entry (Walk *walk, int dir_fd, const char *name, const char *prefix, GEr
       return TRUE;
     }
   if (!inf_job_path_is_safe (path))
-    reason = inf_job_path_is_safe (name) ? INF_MISSING_DEEP : INF_MISSING_NAME;
+    reason = inf_job_path_is_safe (basename (place)) ? INF_MISSING_DEEP : INF_MISSING_NAME;
   else if (!has_space)
     reason = INF_MISSING_MANY;
   else if (!examine_entry (walk, dir_fd, name, path, &info))
@@ -1002,6 +1009,22 @@ collect_entry (Walk *walk, int dir_fd, const char *name, const char *prefix, GEr
   walk->is_incomplete |= reason == INF_MISSING_MANY || reason == INF_MISSING_UNREADABLE;
   inf_file_list_add_missing (walk->files, path, reason);
   return TRUE;
+}
+
+/* A list cannot have an unprintable name, so that is escaped. The files of a running job keep their
+ * names, because they are opened by their paths later. */
+static gboolean
+collect_entry (Walk *walk, int dir_fd, const char *name, const char *prefix, GError **error)
+{
+  bool was_renaming = walk->is_renaming;
+  g_autofree char *escaped
+      = walk->patterns || inf_file_name_is_printable (name) ? NULL : inf_file_name_escape (name);
+  g_autofree char *place = g_strconcat (prefix, "/", escaped ?: name, NULL);
+
+  walk->is_renaming |= escaped != NULL;
+  gboolean is_collected = collect_entry_as (walk, dir_fd, name, place, error);
+  walk->is_renaming = was_renaming;
+  return is_collected;
 }
 
 /* Returns whether the input with this @index is mounted, and the job has left it in place. */
@@ -1051,9 +1074,12 @@ note_cover (Walk *walk, char *place)
   const InfTree *inputs = walk->dir->files->files;
   g_autofree char *path = inf_job_path_from_absolute (walk->dir->working_dir, place);
   guint next = inf_tree_search (inputs, path);
+  bool may_hide
+      = inf_path_get_below (walk->dir->working_dir, place)
+        || (next < inputs->len && g_str_has_prefix (inf_tree_get (inputs, next)->path, path));
 
-  if (inf_path_get_below (walk->dir->working_dir, place)
-      || (next < inputs->len && g_str_has_prefix (inf_tree_get (inputs, next)->path, path)))
+  /* The job saw the inputs beside a renamed entry, and not behind it. */
+  if (may_hide && !walk->is_renaming)
     g_hash_table_add (walk->covers, place);
   else
     g_free (place);
@@ -1076,7 +1102,7 @@ may_postpone (const Walk *walk, const char *place, const struct dirent *entry)
   const InfLeaseDir *dir = walk->dir;
   const char *below = inf_path_get_below (place, INF_JOB_FOLDER_SCRATCH);
 
-  if (!walk->postponed || !below || entry->d_type != DT_DIR)
+  if (!walk->postponed || walk->is_renaming || !below || entry->d_type != DT_DIR)
     return FALSE;
   if (inf_path_is_within (place, dir->working_dir))
     return FALSE;
@@ -1157,10 +1183,56 @@ collect_dir (Walk *walk, int parent_fd, const char *name, const char *place, GEr
   return collected;
 }
 
+/* Adds @path to @taken, unless that has it already, or a file in place of one of its parents.
+ *
+ * @taken: a job path → whether it is only a parent */
+static bool
+take_path (GHashTable *taken, const char *path)
+{
+  g_autofree char *parent = g_strdup (path);
+
+  if (g_hash_table_contains (taken, path))
+    return false;
+  for (char *slash; (slash = strrchr (parent, '/'));)
+    {
+      gpointer is_parent;
+
+      *slash = '\0';
+      if (!g_hash_table_lookup_extended (taken, parent, NULL, &is_parent))
+        g_hash_table_insert (taken, g_strdup (parent), GINT_TO_POINTER (true));
+      else if (!is_parent)
+        return false;
+    }
+  return g_hash_table_insert (taken, g_strdup (path), NULL);
+}
+
+/* The job may also have written a file with the escaped name, which then takes precedence. */
+static void
+list_renamed (Walk *walk)
+{
+  g_autoptr (GHashTable) taken = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  const InfTree *listed = walk->files->files;
+
+  for (guint i = 0; walk->renamed->len > 0 && i < listed->len; i++)
+    take_path (taken, inf_tree_get (listed, i)->path);
+  for (guint i = 0; i < walk->renamed->len; i++)
+    {
+      const InfTreeEntry *entry = walk->renamed->pdata[i];
+
+      if (!take_path (taken, entry->path))
+        inf_file_list_add_missing (walk->files, entry->path, INF_MISSING_NAME);
+      else if (!find_space (walk))
+        leave_out (walk, entry->path);
+      else
+        add_output (walk, entry);
+    }
+}
+
 static gboolean
 collect_job_folder (Walk *walk, const char *job_path, GError **error)
 {
   g_autoptr (GPtrArray) all = g_ptr_array_new_with_free_func (postponed_free);
+  g_autoptr (InfTree) renamed = walk->renamed = inf_tree_new ();
 
   walk->postponed = all;
   gboolean is_collected = collect_dir (walk, AT_FDCWD, job_path, "", error);
@@ -1173,6 +1245,7 @@ collect_job_folder (Walk *walk, const char *job_path, GError **error)
         is_collected = collect_entry (walk, folders->parent_fd, folders->names->pdata[k],
                                       folders->parent_place, error);
     }
+  list_renamed (walk);
   return is_collected;
 }
 

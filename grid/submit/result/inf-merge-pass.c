@@ -316,6 +316,7 @@ add_notices (InfMergePass *self)
   add_lost_attempts (self);
   self->has_lost_data = manifest->n_missing > manifest->n_harmless;
   inf_result_notice_add_missing (self->notices, manifest);
+  inf_result_notice_add_renamed (self->notices, manifest);
   inf_result_notice_add_patterns (self->notices, manifest);
   if (!self->job.spec->to)
     inf_result_notice_add_unexported (self->notices, manifest, folder, self->offered);

@@ -3,6 +3,7 @@
 #include "common/inf-tree.h"
 #include "grid/host/stage/inf-lease-dir.h"
 #include "grid/runtime/folder/inf-placeholder.h"
+#include "libinfinity/spec/inf-job-name.h"
 #include "tests/grid/lease/inf-market-fixture.h"
 
 #include <errno.h>
@@ -201,13 +202,44 @@ test_a_fifo_does_not_hang (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_non_utf8_names_are_skipped (Fixture *fixture, gconstpointer data)
+test_unprintable_names_are_escaped (Fixture *fixture, gconstpointer data)
 {
-  write_in_job (fixture, "bad-\xff\xfe", "x");
-  write_in_job (fixture, "good", "x");
+  g_autofree char *start = g_strnfill (200, '\xff');
+  g_autofree char *first = g_strconcat (start, "1", NULL), *second = g_strconcat (start, "2", NULL);
+
+  write_in_job (fixture, "é-%-\xe2\x80", "x");
+  write_in_job (fixture, "dir\n/5%", "x");
+  write_in_job (fixture, first, "x");
+  write_in_job (fixture, second, "x");
   g_assert_true (collect (fixture, NULL));
-  assert_only_output (fixture, "good");
-  assert_missing (fixture, 1, INF_MISSING_NAME);
+  assert_missing (fixture, 0, 0);
+  g_assert_nonnull (find_output (fixture, "é-%25-%E2%80"));
+  g_assert_nonnull (find_output (fixture, "dir%0A/5%"));
+  const InfTree *files = fixture->outputs.files->files;
+  g_assert_cmpuint (files->len, ==, 4);
+  for (guint i = 0; i < files->len; i++)
+    g_assert_true (inf_job_path_has_escaped_name (inf_tree_get (files, i)->path));
+}
+
+static void
+test_an_escaped_name_replaces_no_output (Fixture *fixture, gconstpointer data)
+{
+  const char *const own[] = { "a%0A", "b%0A/x", "c%0A", "d%0A/x" };
+  const char *const unprintable[] = { "a\n", "b\n", "c\n/x", "d\n/y" };
+
+  for (guint i = 0; i < G_N_ELEMENTS (own); i++)
+    {
+      write_in_job (fixture, own[i], "own");
+      write_in_job (fixture, unprintable[i], "x");
+    }
+  g_assert_true (collect (fixture, NULL));
+  assert_missing (fixture, 3, INF_MISSING_NAME);
+  for (guint i = 0; i < G_N_ELEMENTS (own); i++)
+    g_assert_cmpuint (find_output (fixture, own[i])->object.size_bytes, ==, strlen ("own"));
+  g_assert_nonnull (find_output (fixture, "d%0A/y"));
+  g_autoptr (GBytes) encoded = inf_file_list_encode (fixture->outputs.files);
+  g_autoptr (InfFileList) decoded = inf_file_list_decode (encoded, NULL);
+  g_assert_nonnull (decoded);
 }
 
 /* Uses mkdirat(), because the full path would exceed PATH_MAX. */
@@ -565,7 +597,8 @@ main (int argc, char **argv)
     { "all-kinds-of-files-are-collected", test_all_kinds_of_files_are_collected },
     { "links-are-not-followed", test_links_are_not_followed },
     { "a-fifo-does-not-hang", test_a_fifo_does_not_hang },
-    { "non-utf8-names-are-skipped", test_non_utf8_names_are_skipped },
+    { "unprintable-names-are-escaped", test_unprintable_names_are_escaped },
+    { "an-escaped-name-replaces-no-output", test_an_escaped_name_replaces_no_output },
     { "a-deep-tree-is-cut-and-removed", test_a_deep_tree_is_cut_and_removed },
     { "unreadable-files-are-collected", test_unreadable_files_are_collected },
     { "scratch-files-come-last", test_scratch_files_come_last },
