@@ -63,8 +63,8 @@ describe_reason (const InfOfferView *offer)
     case INF_OFFER_DESTINATION:
       return g_strdup ("not sent, but the job starts there or its outputs go there");
     case INF_OFFER_GUESS:
-      return g_strconcat ("a guess, for a path that ", *name ? name : "the command", " computes",
-                          NULL);
+      return g_strconcat ("a guess, for a path that ", *name ? name : "the command",
+                          " computes or matches", NULL);
     case INF_OFFER_NAMED:
     default:
       if (!*offer->source)

@@ -65,7 +65,7 @@ describe_reason (const InfOfferView *offer)
     case INF_OFFER_FOLDER:
       return g_strdup (_ ("The whole folder, because the job names many paths in it"));
     case INF_OFFER_GUESS:
-      return g_strdup (_ ("A guess, for a path that the job computes"));
+      return g_strdup (_ ("A guess, for a path that the job computes or matches"));
     case INF_OFFER_SOFTWARE:
       return g_strdup (_ ("Software that the job uses"));
     case INF_OFFER_REPORTED:
