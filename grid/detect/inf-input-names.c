@@ -15,7 +15,8 @@
 
 /* Later tasks rarely name other folders, and reading them would delay the submission. */
 #define MAX_READ_TASKS 10000
-#define MAX_GUESSES 1000
+/* More than a job can get, so one whose patterns match still more files is refused. */
+#define MAX_GUESSES (3 * INF_JOB_SPEC_MAX_INPUTS)
 /* The variables with which the tasks of an array can find different work. */
 #define TASK_VARIABLE "SLURM_ARRAY_TASK_ID|INFINITY_VALUE"
 
@@ -558,7 +559,8 @@ add_matches_in (const Reading *reading, const char *pattern, const char *dir)
     return;
   g_autofree char *anchored = inf_array_anchor_pattern (dir, below);
   glob_t found = {};
-  int status = glob (anchored, GLOB_BRACE, NULL, &found);
+  /* Braces without a comma are an array's placeholder, which glob() would remove. */
+  int status = glob (anchored, strchr (below, ',') ? GLOB_BRACE : 0, NULL, &found);
   for (gsize i = 0; status == 0 && i < found.gl_pathc; i++)
     {
       g_autofree char *path = g_canonicalize_filename (found.gl_pathv[i], "/");
@@ -576,8 +578,8 @@ add_matches (const Reading *reading)
   const InfJobSpec *spec = reading->names->spec;
   const InfShellCommand *command = reading->command;
 
-  /* These patterns are for text. */
-  if (g_strcmp0 (command->argv[0], "[[") == 0)
+  /* A job file lists its inputs, and the patterns of "[[" are for text. */
+  if (spec->job_file || g_strcmp0 (command->argv[0], "[[") == 0)
     return;
   for (char **word = command->patterns; *word; word++)
     {

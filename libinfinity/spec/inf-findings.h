@@ -31,7 +31,7 @@ typedef enum
  * @sent_private: the private paths that the user has chosen to send
  * @left_out: those that the user has chosen to leave out
  * @predecessors: the names of the jobs that it depends on, also through others, and its own
- * @seen_outputs: the private files that equal an output of one of those, until the gate
+ * @seen_outputs: the private or matched files that equal an output of one of those, until the gate
  * @user: (nullable): on a standby, the login name of the job's submitter
  * @has_passed_gate: whether inf_file_gate_check() has checked its lists of files
  * @skipped: the first of the paths that the input folders were sent without

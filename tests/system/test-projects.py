@@ -224,7 +224,8 @@ def pattern_without_a_project(grid):
 
     for code in r"expr 2 \* 3", 'echo "*" $((2 * 3))', "a=*.dat", "[[ a == * ]]", "cd $(mktemp -d); rm *":
         expect(list_sent(grid, f"bash -c '{code}'", "~"), [])
-    expect(grid.list_offers("sh -c 'cat ~/?.dat'", "cd 'a [1]'"), ["/home/owner/a.dat", "/home/owner/b.dat"])
+    expect(grid.list_offers("--array 1-2 sh -c 'cat {}* $(dirname {})/*'", "cd"), [])
+    expect(grid.list_offers("sh -c 'cat ~/?.{dat,csv}'", "cd 'a [1]'"), ["/home/owner/a.dat", "/home/owner/b.dat"])
     expect(grid.list_offers(count, "cd"), ["/home/owner/b.dat"])
     grid.answer("y", f'cd; {RUN} /bin/sh -c "cat a.dat *.dat | wc -l >count"')
     expect(grid.type("cat ~/count; rm ~/count ~/?.dat"), "7\n")

@@ -110,6 +110,14 @@ def outputs_of_predecessors(grid):
     expect_offered(grid, "--after c ./last", "token.txt")
 
 
+def matched_outputs_of_predecessors(grid):
+    grid.type("cd; infinity submit --name parts --array 1-120 sh -c 'echo {} >{}.part'; "
+              "infinity submit --name sum --after parts sh -c 'cat *.part | wc -l >sum'; infinity job wait sum")
+    expect(grid.type("cat ~/sum; echo mine >~/own.part"), "120\n")
+    expect_offered(grid, "--after sum sh -c 'cat *.part'", "/home/owner/own.part", first="cd")
+    grid.type("rm ~/*.part ~/sum")
+
+
 def outputs_of_an_unfinished_predecessor(grid):
     grid.script("first", f"if [ $SLURM_ARRAY_TASK_ID = 1 ]; then echo 1 >token.txt; else {HOLD}; fi")
     grid.script("last", "cat tok*.txt >seen")
@@ -227,7 +235,7 @@ def outputs_in_general_folders(grid):
     grid.type("echo SECRET >~/taxes; infinity run --to ~ --retrieve '*' sh <plant; echo mine >>~/lines")
     for arguments in ("--each-line lines cat", "--each '*.out' cat {.}"):
         expect_offered(grid, arguments, "/home/owner/taxes", first="cd")
-    expect(grid.type("cd; infinity run -q sh -c 'echo *' a=*"), "a=taxes\n")
+    expect(grid.type("cd; infinity run -q sh -c 'ls' a=*"), "a=taxes\n")
 
 
 def venvs(grid):
@@ -255,4 +263,4 @@ if __name__ == "__main__":
                        directives_send_no_secrets, outputs_in_general_folders, venvs,
                        private_file_of_a_pattern, private_by_name_size_or_folder, many_private_files,
                        secret_in_an_activation_script, outputs_of_predecessors,
-                       outputs_of_an_unfinished_predecessor, names_forge_no_hints]}, n_hosts=2)
+                       matched_outputs_of_predecessors, outputs_of_an_unfinished_predecessor, names_forge_no_hints]}, n_hosts=2)

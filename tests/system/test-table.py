@@ -185,4 +185,5 @@ def bad_requests(grid):
 
 run_cases({"table": [diff_shows_what_ran, diff_hides_secrets, diff_has_the_named_files,
                      retried_array_has_no_single_code, week_of_jobs, variables_and_secrets, text_stays_text, arrays_and_lines, scripts_and_steps,
-                     submodule_is_not_called_committed, large_source_has_versions, large_source_is_not_called_committed, bad_requests]}, n_hosts=2)
+                     submodule_is_not_called_committed, large_source_has_versions,
+                     large_source_is_not_called_committed, bad_requests]}, n_hosts=2)

@@ -457,8 +457,9 @@ inf_shell_predict_output (char **argv, const char *dir, const char *user)
     return g_strdup (*operands);
   if (!inf_shell_word_is_known (strrchr (*operands, '/') ?: *operands))
     return NULL;
+  /* An array's placeholder may stand for a path in any folder. */
   if (g_str_equal (*argv, "dirname"))
-    return g_path_get_dirname (*operands);
+    return g_str_equal (*operands, "{}") ? NULL : g_path_get_dirname (*operands);
   if (g_str_equal (*argv, "basename") && operands == argv + 1)
     return predict_basename (operands[0], operands[1]);
   bool is_located = **operands == '/' || (*dir == '/' && inf_shell_word_is_known (*operands));

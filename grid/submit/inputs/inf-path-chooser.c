@@ -286,6 +286,15 @@ is_left_out_guess (Chooser *self, const InfMention *mention, const char *real)
   return TRUE;
 }
 
+/* A dependent job finds the outputs of the jobs before it with a pattern, as in `cat *.out`. */
+static bool
+is_matched_output (const Chooser *self, const InfMention *mention, const char *real)
+{
+  return mention->is_guess && self->chosen->len < INF_JOB_SPEC_MAX_INPUTS
+         && g_file_test (real, G_FILE_TEST_IS_REGULAR)
+         && g_strv_contains ((const char *const *)self->findings->seen_outputs, real);
+}
+
 /* Chooses or offers @real, which is not among the inputs.
  *
  * @is_final: whether the software is known. Before that, a path may yet turn out to be part of it
@@ -311,7 +320,8 @@ decide (Chooser *self, const InfMention *mention, const char *real, gboolean is_
         g_ptr_array_add (self->unsent, g_strdup (mention->path));
       return FALSE;
     }
-  if (inf_mention_is_sent_unasked (mention, real, spec, self->names, self->filter))
+  if (inf_mention_is_sent_unasked (mention, real, spec, self->names, self->filter)
+      || is_matched_output (self, mention, real))
     {
       choose (self, real);
       return TRUE;
