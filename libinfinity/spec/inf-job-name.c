@@ -72,8 +72,11 @@ inf_job_path_has_escaped_name (const char *path)
   for (char **name = names; *name; name++)
     {
       g_autofree char *original = g_uri_unescape_string (*name, "/");
+      bool may_be_escaped = original && !inf_file_name_is_printable (original);
+      g_autofree char *escaped = may_be_escaped ? inf_file_name_escape (original) : NULL;
 
-      if (original && !inf_file_name_is_printable (original))
+      /* Other names, such as "5%decay", can be unescaped too. */
+      if (g_strcmp0 (escaped, *name) == 0)
         return true;
     }
   return false;
