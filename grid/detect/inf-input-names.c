@@ -587,6 +587,8 @@ add_matches (const Reading *reading)
         continue;
       g_autofree char *pattern
           = g_canonicalize_filename (*word, **word == '/' ? "/" : command->dir);
+      if (g_str_has_suffix (*word, "/"))
+        inf_set_string (&pattern, g_strconcat (pattern, "/", NULL));
       add_matches_in (reading, pattern, spec->working_dir);
       add_matches_in (reading, pattern, spec->home_dir);
     }

@@ -196,6 +196,10 @@ inf_place_set_new (const InfJobSpec *spec, const InfJobFindings *findings,
   add_all (self, findings->approved_inputs, INF_PLACE_KIND_DATA);
   add_all (self, findings->chosen_software, INF_PLACE_KIND_SOFTWARE);
   add_all (self, findings->installations, INF_PLACE_KIND_INSTALLATION);
+  /* A pattern has matched these, and hosts have seen them. */
+  for (char **path = findings->seen_outputs; path && *path; path++)
+    if (g_strv_contains ((const char *const *)findings->chosen_inputs, *path))
+      add (self, *path, INF_PLACE_KIND_DATA);
   /* A startup file is in no other place. */
   for (char **path = findings->sent_private; path && *path; path++)
     if (inf_installation_find_startup_command (*path, self->home, env)

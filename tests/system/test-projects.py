@@ -222,11 +222,14 @@ def pattern_without_a_project(grid):
     assert "a.dat" not in refusal, refusal
     expect(grid.type(f"cd 'a [1]'; {RUN} -q --no-project -i b.dat {count}"), "7\n")
 
-    for code in r"expr 2 \* 3", 'echo "*" $((2 * 3))', "a=*.dat", "[[ a == * ]]", "cd $(mktemp -d); rm *":
+    for code in r"expr 2 \* 3", 'echo "*" $((2 * 3))', "a=*.dat", "[[ a == * ]]", "cd $(mktemp -d); rm *", "ls ?.d*/":
         expect(list_sent(grid, f"bash -c '{code}'", "~"), [])
     expect(grid.list_offers("--array 1-2 sh -c 'cat {}* $(dirname {})/*'", "cd"), [])
     expect(grid.list_offers("sh -c 'cat ~/?.{dat,csv}'", "cd 'a [1]'"), ["/home/owner/a.dat", "/home/owner/b.dat"])
     expect(grid.list_offers(count, "cd"), ["/home/owner/b.dat"])
+    expect(grid.list_offers("bash -c 'files=(none b*.dat)'", "cd"), ["/home/owner/b.dat"])
+    offers = json.loads(grid.type(f"cd; chmod 600 b.dat; {RUN} --dry-run --json {count}; chmod 644 b.dat"))["offers"]
+    expect([offer["kind"] for offer in offers], ["private"])
     grid.answer("y", f'cd; {RUN} /bin/sh -c "cat a.dat *.dat | wc -l >count"')
     expect(grid.type("cat ~/count; rm ~/count ~/?.dat"), "7\n")
 
@@ -239,7 +242,7 @@ def unprintable_outputs(grid):
     expect(grid.type("cat 5%25%0D/*"), "1\n2\n")
     grid.type(f"""{RUN} --array 1-2 /bin/sh -c 'echo {{}} >"$(printf "task{{}}\\t")"'""")
     expect(grid.type("cat task1%09 task2%09"), "1\n2\n")
-    assert "renamed" not in grid.type(f"{RUN} /bin/touch a%20b 100% 2>&1")
+    assert "renamed" not in grid.type(f"{RUN} /bin/touch a%20b 100% 5%decay 2>&1")
 
 
 def wait_for_several(grid):

@@ -115,7 +115,14 @@ def matched_outputs_of_predecessors(grid):
               "infinity submit --name sum --after parts sh -c 'cat *.part | wc -l >sum'; infinity job wait sum")
     expect(grid.type("cat ~/sum; echo mine >~/own.part"), "120\n")
     expect_offered(grid, "--after sum sh -c 'cat *.part'", "/home/owner/own.part", first="cd")
-    grid.type("rm ~/*.part ~/sum")
+    grid.type("cd; infinity submit --name runs --array 1-2 sh -c 'mkdir run{}; echo {} >run{}/out'")
+    expect(grid.type("cd; infinity run -q --after runs sh -c 'cat run*/out'"), "1\n2\n")
+    expect(grid.type("cd; infinity run -q --after runs sh -c 'grep -rh . run*/'"), "1\n2\n")
+    grid.type("echo mine >~/run2/own")
+    expect_offered(grid, "--after runs sh -c 'grep -rh . run*/'", "/home/owner/run2", first="cd")
+    grid.type("cd; infinity run --name many sh -c 'seq -f %g.many 3500 | xargs touch'")
+    expect_message(grid, "cd; infinity run --after many sh -c 'ls *.many'", "more than 100", status=125)
+    grid.type("rm -r ~/*.part ~/*.many ~/sum ~/run[12]")
 
 
 def outputs_of_an_unfinished_predecessor(grid):

@@ -281,12 +281,21 @@ inf_shell_print (InfShell *self, const char *text)
   self->output->was_printed = true;
 }
 
-/* Returns: whether a shell would replace @field, which the word @source has become, with files */
-static bool
-is_pattern (const char *source, const char *field)
+/* Adds @field, which the word @source has become, if a shell would replace it with files. Of an
+ * assignment, it does so only with the elements of an array. */
+static void
+add_patterns (const char *source, const char *field, GPtrArray *patterns)
 {
-  return strpbrk (field, "*?[") && inf_shell_word_is_known (field)
-         && !inf_environment_is_variable (field) && inf_pattern_matches (HAS_WILDCARD, source);
+  if (!strpbrk (field, "*?[") || !inf_pattern_matches (HAS_WILDCARD, source))
+    return;
+  bool is_assignment = inf_environment_is_variable (field);
+  if (is_assignment && !strstr (source, INF_SHELL_SEPARATOR))
+    return;
+  g_auto (GStrv) values
+      = g_strsplit (is_assignment ? strchr (field, '=') + 1 : field, INF_SHELL_SEPARATOR, -1);
+  for (char **value = values; *value; value++)
+    if (strpbrk (*value, "*?[") && inf_shell_word_is_known (*value))
+      g_ptr_array_add (patterns, g_strdup (*value));
 }
 
 static void
@@ -307,8 +316,7 @@ add_fields (InfShell *self, const char *source, GPtrArray *fields, GPtrArray *co
         }
       if (!inf_shell_word_is_known (source) && inf_pattern_matches (HAS_LATER_VARIABLE, source))
         g_ptr_array_add (computed, g_strdup (fields->pdata[i]));
-      if (is_pattern (source, fields->pdata[i]))
-        g_ptr_array_add (patterns, g_strdup (fields->pdata[i]));
+      add_patterns (source, fields->pdata[i], patterns);
     }
 }
 

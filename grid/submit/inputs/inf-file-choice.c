@@ -86,8 +86,8 @@ refuse_many_offers (const GPtrArray *offers, GError **error)
       MAX_OFFERS, offer->path);
 }
 
-/* Returns: (transfer container): the private files of @choice, with those that a job file names or
- *   a pattern matches */
+/* Returns: (transfer container): the private files of @choice, with those that a job file names,
+ *   and the guesses */
 static GPtrArray *
 list_doubtful_paths (const InfFileChoice *choice)
 {
@@ -97,10 +97,8 @@ list_doubtful_paths (const InfFileChoice *choice)
   for (guint i = 0; i < choice->offers->len; i++)
     {
       const InfOfferView *offer = choice->offers->pdata[i];
-      bool is_match
-          = offer->kind == INF_OFFER_GUESS && g_file_test (offer->path, G_FILE_TEST_IS_REGULAR);
 
-      if (!offer->is_approved && (offer->kind == INF_OFFER_NAMED || is_match))
+      if (!offer->is_approved && (offer->kind == INF_OFFER_NAMED || offer->kind == INF_OFFER_GUESS))
         g_ptr_array_add (paths, (char *)offer->path);
     }
   return paths;

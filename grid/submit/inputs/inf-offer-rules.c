@@ -196,8 +196,10 @@ inf_mention_is_sent_unasked (const InfMention *mention, const char *real, const 
   if (!(spec->gets_named_files || spec->job_file) || !below
       || mention->naming < INF_NAMED_IN_SCRIPT)
     return FALSE;
-  if (mention->is_index || mention->is_guess
-      || (spec->no_project && mention->naming == INF_NAMED_IN_SCRIPT))
+  /* A match needs a question, but a private one has had it. */
+  if (mention->is_guess && inf_place_filter_get_answer (filter, real) != INF_VERDICT_SENT)
+    return FALSE;
+  if (mention->is_index || (spec->no_project && mention->naming == INF_NAMED_IN_SCRIPT))
     return FALSE;
   if (stat (real, &info) != 0 || !S_ISREG (info.st_mode)
       || !inf_input_names_is_direct (names, mention->path))

@@ -57,6 +57,7 @@ typedef struct
   GHashTable *offered; /* the set of their paths */
   GPtrArray *unsent;   /* see #InfFileChoice */
   GPtrArray *refused;  /* the real paths of arguments that need a question, if none is possible */
+  GPtrArray *private_matches; /* of the patterns in its commands */
   guint n_scripts;
 } Chooser;
 
@@ -76,6 +77,7 @@ chooser_clear (Chooser *self)
   g_clear_pointer (&self->offered, g_hash_table_unref);
   g_clear_pointer (&self->unsent, g_ptr_array_unref);
   g_clear_pointer (&self->refused, g_ptr_array_unref);
+  g_clear_pointer (&self->private_matches, g_ptr_array_unref);
 }
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (Chooser, chooser_clear)
@@ -290,9 +292,19 @@ is_left_out_guess (Chooser *self, const InfMention *mention, const char *real)
 static bool
 is_matched_output (const Chooser *self, const InfMention *mention, const char *real)
 {
-  return mention->is_guess && self->chosen->len < INF_JOB_SPEC_MAX_INPUTS
-         && g_file_test (real, G_FILE_TEST_IS_REGULAR)
+  return mention->is_guess && inf_path_is_within (real, inf_job_spec_get_working_dir (self->spec))
          && g_strv_contains ((const char *const *)self->findings->seen_outputs, real);
+}
+
+/* A yes for a guess must not send a private file. */
+static bool
+is_private_match (const Chooser *self, const InfMention *mention, const char *real)
+{
+  struct stat info;
+
+  return mention->is_guess && lstat (real, &info) == 0 && S_ISREG (info.st_mode)
+         && inf_place_filter_check_private (self->filter, real, info.st_mode)
+                == INF_VERDICT_PRIVATE;
 }
 
 /* Chooses or offers @real, which is not among the inputs.
@@ -320,8 +332,11 @@ decide (Chooser *self, const InfMention *mention, const char *real, gboolean is_
         g_ptr_array_add (self->unsent, g_strdup (mention->path));
       return FALSE;
     }
-  if (inf_mention_is_sent_unasked (mention, real, spec, self->names, self->filter)
-      || is_matched_output (self, mention, real))
+  /* Not all matches of a pattern are listed, so too many must end in a refusal. */
+  bool is_surplus = mention->is_guess && self->chosen->len >= INF_JOB_SPEC_MAX_INPUTS;
+  if (!is_surplus
+      && (inf_mention_is_sent_unasked (mention, real, spec, self->names, self->filter)
+          || is_matched_output (self, mention, real)))
     {
       choose (self, real);
       return TRUE;
@@ -340,6 +355,8 @@ decide (Chooser *self, const InfMention *mention, const char *real, gboolean is_
   const char *approved = find_approval (self, mention, real);
   if (approved)
     choose_approved (self, mention, real, approved);
+  else if (is_final && is_private_match (self, mention, real))
+    g_ptr_array_add (self->private_matches, g_strdup (real));
   else if (is_final)
     offer (self, mention, real);
   return approved != NULL;
@@ -1005,6 +1022,7 @@ chooser_init (Chooser *self, const InfChoiceRequest *request)
   self->offered = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   self->unsent = g_ptr_array_new_with_free_func (g_free);
   self->refused = g_ptr_array_new_with_free_func (g_free);
+  self->private_matches = g_ptr_array_new_with_free_func (g_free);
 
   g_strfreev (findings->chosen_inputs);
   findings->chosen_inputs = (char **)self->chosen->pdata;
@@ -1079,6 +1097,7 @@ inf_path_chooser_choose (const InfChoiceRequest *request, GError **error)
   g_autoptr (InfInputScan) scan = inf_input_scan_run (&scan_request, request->copy, error);
   if (!scan)
     return NULL;
+  g_ptr_array_extend_and_steal (scan->private_files, g_steal_pointer (&self.private_matches));
   merge_offers (&self);
   if (!offer_software (&self, error) || !offer_private_files (&self, scan, error)
       || !offer_destinations (&self, error))
