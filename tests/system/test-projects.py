@@ -223,7 +223,7 @@ def pattern_without_a_project(grid):
     expect(grid.type(f"cd 'a [1]'; {RUN} -q --no-project -i b.dat {count}"), "7\n")
 
     for code in r"expr 2 \* 3", 'echo "*" $((2 * 3))', "a=*.dat", "[[ a == * ]]", "cd $(mktemp -d); rm *", "ls ?.d*/":
-        expect(list_sent(grid, f"bash -c '{code}'", "~"), [])
+        expect(grid.list_offers(f"bash -c '{code}'", "cd"), [])
     expect(grid.list_offers("--array 1-2 sh -c 'cat {}* $(dirname {})/*'", "cd"), [])
     expect(grid.list_offers("sh -c 'cat ~/?.{dat,csv}'", "cd 'a [1]'"), ["/home/owner/a.dat", "/home/owner/b.dat"])
     expect(grid.list_offers(count, "cd"), ["/home/owner/b.dat"])
