@@ -323,21 +323,25 @@ def chat(grid):
 
 
 def member(grid):
+    """A node that returns must pull the first of two grants, because gossip carries only the newest. Its peers
+    ignore digests for a second after a change."""
+    grant = "infinity credits grant elm 1; infinity credits grant elm 1; sleep 1.2"
+
     @one_at_a_time
     def pull(_):
         grid.shell(LIAR, "infinity disconnect")
-        grid.must("oak", "infinity credits grant elm 1")
+        grid.must("oak", grant)
         grid.shell(LIAR, "infinity connect; sleep 1")
 
     @one_at_a_time
     def serve_pull(_):
         grid.must("elm", "infinity disconnect")
-        grid.must("oak", "infinity credits grant elm 1; sleep 0.5; infinity disconnect")
+        grid.must("oak", f"{grant}; infinity disconnect")
         grid.must("elm", "infinity connect; sleep 1")
         grid.must("oak", "infinity connect")
 
     grid.sweep(pull, ["request grid.pull"], "datagram", is_costly=True)
-    grid.sweep(serve_pull, [], "reply grid", is_costly=True)
+    grid.sweep(serve_pull, ["reply grid.pull"], "reply grid", is_costly=True)
 
 
 def request_outputs_during_staging(grid):
