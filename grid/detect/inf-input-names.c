@@ -1,6 +1,7 @@
 #include "grid/detect/inf-input-names.h"
 
 #include "common/inf-symlink.h"
+#include "grid/detect/inf-bounded-glob.h"
 #include "grid/detect/inf-main-script.h"
 #include "grid/detect/script/inf-container-script.h"
 #include "grid/detect/script/inf-shell-paths.h"
@@ -10,13 +11,16 @@
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-script-text.h"
 
-#include <glob.h>
 #include <string.h>
 
 /* Later tasks rarely name other folders, and reading them would delay the submission. */
 #define MAX_READ_TASKS 10000
 /* More than a job can get, so one whose patterns match still more files is refused. */
 #define MAX_GUESSES (3 * INF_JOB_SPEC_MAX_INPUTS)
+/* The work for all patterns, which is enough for several hundred thousand paths. */
+#define MAX_SEARCHED_BYTES (32 << 20)
+/* For this many matches of a pattern, the user is asked about their folder. */
+#define MIN_MERGED_MATCHES 10
 /* The variables with which the tasks of an array can find different work. */
 #define TASK_VARIABLE "SLURM_ARRAY_TASK_ID|INFINITY_VALUE"
 
@@ -32,7 +36,7 @@ struct _InfInputNames
   GHashTable *scripts;      /* the paths that were read */
   GPtrArray *shell_scripts; /* those of them that only the evaluator reads */
   GPtrArray *withheld;      /* the scripts that it was not allowed to read */
-  GPtrArray *partly_read;   /* the scripts that were too long to read to their end */
+  GPtrArray *partly_read;   /* the scripts that have exceeded a limit of size or work */
   gboolean are_calls_read;  /* since the last of @shell_scripts was added */
   gboolean ignores_number;  /* of an array's tasks, as far as the texts read so far show */
 };
@@ -247,9 +251,6 @@ add_guess (InfInputNames *self, const char *path, InfNaming naming, const char *
 {
   if (self->guesses->len >= MAX_GUESSES)
     return;
-  /* Scripts say "." and ".." for many reasons. */
-  if (inf_path_is_within (inf_job_spec_get_working_dir (self->spec), path))
-    return;
   for (guint i = 0; i < self->guesses->len; i++)
     if (g_str_equal (((InfMention *)self->guesses->pdata[i])->path, path))
       return;
@@ -264,6 +265,9 @@ add_guess (InfInputNames *self, const char *path, InfNaming naming, const char *
 void
 inf_input_names_guess (InfInputNames *self, const char *path, InfNaming naming, const char *source)
 {
+  /* Scripts say "." and ".." for many reasons. */
+  if (inf_path_is_within (inf_job_spec_get_working_dir (self->spec), path))
+    return;
   if (g_file_test (path, G_FILE_TEST_IS_DIR))
     add_guess (self, path, naming, source);
 }
@@ -493,8 +497,11 @@ typedef struct
 {
   InfInputNames *names;
   InfFileTest gets_file;
+  InfFileTest may_offer;
   gpointer user_data;
-  GHashTable *reached; /* the set of the real paths of the scripts */
+  GHashTable *reached;  /* the set of the real paths of the scripts */
+  GHashTable *patterns; /* the set of those that were seen */
+  gsize search_bytes_left;
   InfContainerUse container;
   const InfShellCommand *command;
 } Reading;
@@ -547,39 +554,69 @@ add_path (const char *name, bool is_guess, gpointer user_data)
     inf_input_names_mention (reading->names, path, naming, command->file);
 }
 
-/* Guesses the matches of the absolute @pattern, if its first wildcard is for the entries of @dir.
- */
-static void
-add_matches_in (const Reading *reading, const char *pattern, const char *dir)
+/* Returns: (transfer full) (nullable): the deepest folder that contains @pattern, among the home
+ *   directory, the working directory and its parents below "/" */
+static char *
+find_surrounding_folder (const InfJobSpec *spec, const char *pattern)
 {
+  g_autofree char *dir = g_strdup (spec->working_dir ?: "");
+
+  while (*dir && !inf_path_get_below (pattern, dir))
+    *strrchr (dir, '/') = '\0';
+  if (spec->home_dir && inf_path_get_below (pattern, spec->home_dir)
+      && strlen (spec->home_dir) > strlen (dir))
+    return g_strdup (spec->home_dir);
+  return *dir ? g_steal_pointer (&dir) : NULL;
+}
+
+/* Guesses the @matches of a pattern for the entries of @dir, or @dir if there are many. */
+static void
+guess_matches (const Reading *reading, const char *dir, char **matches)
+{
+  const InfShellCommand *command = reading->command;
+  g_autofree char *real = inf_path_resolve (dir);
+
+  if (g_strv_length (matches) >= MIN_MERGED_MATCHES
+      && reading->may_offer (real, reading->user_data))
+    {
+      add_guess (reading->names, dir, get_naming (command), command->file);
+      return;
+    }
+  for (; *matches; matches++)
+    {
+      g_autofree char *path = g_canonicalize_filename (*matches, "/");
+
+      add_guess (reading->names, path, get_naming (command), command->file);
+    }
+}
+
+/* Every job has its home directory, its working directory and the parents of that, but with only
+ * some of their entries. So a @pattern for those would silently match fewer files. */
+static void
+add_pattern (Reading *reading, const char *pattern)
+{
+  g_autofree char *dir = find_surrounding_folder (reading->names->spec, pattern);
   const char *below = dir ? inf_path_get_below (pattern, dir) : NULL;
 
   if (!below || strcspn (below, "*?[") >= strcspn (below, "/")
-      || reading->gets_file (dir, reading->user_data))
+      || reading->gets_file (dir, reading->user_data)
+      || !g_hash_table_add (reading->patterns, g_strdup (pattern)))
     return;
   g_autofree char *anchored = inf_array_anchor_pattern (dir, below);
-  glob_t found = {};
-  /* Braces without a comma are an array's placeholder, which glob() would remove. */
-  int status = glob (anchored, strchr (below, ',') ? GLOB_BRACE : 0, NULL, &found);
-  for (gsize i = 0; status == 0 && i < found.gl_pathc; i++)
-    {
-      g_autofree char *path = g_canonicalize_filename (found.gl_pathv[i], "/");
-
-      add_guess (reading->names, path, get_naming (reading->command), reading->command->file);
-    }
-  globfree (&found);
+  g_auto (GStrv) matches = inf_bounded_glob (anchored, &reading->search_bytes_left);
+  if (matches)
+    guess_matches (reading, dir, matches);
+  else
+    note_partly_read (reading->names, reading->command->file ?: reading->names->spec->program);
 }
 
-/* A pattern usually leads to a question about its folder. The working and the home directory are
- * never offered, so without this it would silently match fewer files in the job. */
 static void
-add_matches (const Reading *reading)
+add_patterns (Reading *reading)
 {
-  const InfJobSpec *spec = reading->names->spec;
   const InfShellCommand *command = reading->command;
 
   /* A job file lists its inputs, and the patterns of "[[" are for text. */
-  if (spec->job_file || g_strcmp0 (command->argv[0], "[[") == 0)
+  if (reading->names->spec->job_file || g_strcmp0 (command->argv[0], "[[") == 0)
     return;
   for (char **word = command->patterns; *word; word++)
     {
@@ -589,8 +626,7 @@ add_matches (const Reading *reading)
           = g_canonicalize_filename (*word, **word == '/' ? "/" : command->dir);
       if (g_str_has_suffix (*word, "/"))
         inf_set_string (&pattern, g_strconcat (pattern, "/", NULL));
-      add_matches_in (reading, pattern, spec->working_dir);
-      add_matches_in (reading, pattern, spec->home_dir);
+      add_pattern (reading, pattern);
     }
 }
 
@@ -611,7 +647,7 @@ on_call (const InfJobCall *call, gpointer user_data)
     return;
   reading->command = call->command;
   inf_shell_paths_find (call->command, add_path, reading);
-  add_matches (reading);
+  add_patterns (reading);
 }
 
 static gboolean
@@ -628,6 +664,7 @@ may_read_more (const Reading *reading)
 /**
  * inf_input_names_read_calls:
  * @gets_file: whether the job gets a real path. No other script is read
+ * @may_offer: whether a guess of a real path would lead to a question
  *
  * Adds the paths in the commands of the job's shell scripts, and replaces the guesses, if there is
  * a new script to read. One that the job's commands don't reach is read by itself.
@@ -635,11 +672,14 @@ may_read_more (const Reading *reading)
  * Returns: whether it has read the scripts
  */
 gboolean
-inf_input_names_read_calls (InfInputNames *self, InfFileTest gets_file, gpointer user_data)
+inf_input_names_read_calls (InfInputNames *self, InfFileTest gets_file, InfFileTest may_offer,
+                            gpointer user_data)
 {
   static const InfJobCallFuncs funcs = { may_read, on_call };
   g_autoptr (GHashTable) reached = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
-  Reading reading = { self, gets_file, user_data, reached };
+  g_autoptr (GHashTable) patterns = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  Reading reading
+      = { self, gets_file, may_offer, user_data, reached, patterns, MAX_SEARCHED_BYTES };
 
   if (self->are_calls_read && !may_read_more (&reading))
     return FALSE;

@@ -50,7 +50,7 @@ void inf_input_names_mention (InfInputNames *self, const char *path, InfNaming n
 void inf_input_names_guess (InfInputNames *self, const char *path, InfNaming naming,
                             const char *source);
 gboolean inf_input_names_read_calls (InfInputNames *self, InfFileTest gets_file,
-                                     gpointer user_data);
+                                     InfFileTest may_offer, gpointer user_data);
 const GPtrArray *inf_input_names_get_mentions (const InfInputNames *self);
 const GPtrArray *inf_input_names_get_guesses (const InfInputNames *self);
 gboolean inf_input_names_is_mentioned (const InfInputNames *self, const char *path);

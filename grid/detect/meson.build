@@ -4,6 +4,7 @@ detect_resources = gnome.compile_resources('inf-detect-resources',
   'detect.gresource.xml', c_name: 'inf_detect')
 
 grid_detect_lib = static_library('inf-grid-detect', detect_resources,
+  'inf-bounded-glob.c',
   'inf-closure.c',
   'inf-conda-root.c',
   'inf-file-tree.c',

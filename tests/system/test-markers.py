@@ -595,7 +595,8 @@ def software_through_links(grid):
 def approved_links(grid):
     grid.type("mkdir -p p store/data store/tools; cd p; touch .infinityignore; echo 1 >../store/data/a; echo 2 >../store/tools/b;"
               "ln -s store/data store/tools ..")
-    command = "cd p; infinity run -q --input ../data --with ../tools /bin/sh -c 'cat ../d?ta/a ../st?re/t??ls/b'"
+    command = ("cd p; infinity run -q --input ../data --with ../tools "
+               "/bin/sh -c 'cat $(echo ../DATA/A ../STORE/TOOLS/B | tr A-Z a-z)'")
     expect(grid.answer("y", command).count("[y/n]"), 1)
     expect(grid.type(command), "1\n2\n")
 

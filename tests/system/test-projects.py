@@ -228,10 +228,38 @@ def pattern_without_a_project(grid):
     expect(grid.list_offers("sh -c 'cat ~/?.{dat,csv}'", "cd 'a [1]'"), ["/home/owner/a.dat", "/home/owner/b.dat"])
     expect(grid.list_offers(count, "cd"), ["/home/owner/b.dat"])
     expect(grid.list_offers("bash -c 'files=(none b*.dat)'", "cd"), ["/home/owner/b.dat"])
+    for code, offered in [('p="b*.dat"; [ -n "$p" ] && cat $p', ["/home/owner/b.dat"]), ('p="b*.dat"; echo "$p"', []),
+                          ("for f in none/*; do echo $(basename $f); done", [])]:
+        expect(grid.list_offers(f"sh -c '{code}'", "cd"), offered)
     offers = json.loads(grid.type(f"cd; chmod 600 b.dat; {RUN} --dry-run --json {count}; chmod 644 b.dat"))["offers"]
     expect([offer["kind"] for offer in offers], ["private"])
     grid.answer("y", f'cd; {RUN} /bin/sh -c "cat a.dat *.dat | wc -l >count"')
     expect(grid.type("cat ~/count; rm ~/count ~/?.dat"), "7\n")
+
+
+def pattern_in_a_parent(grid):
+    grid.type("for n in 1 2; do mkdir -p runs/$n; echo $n >runs/$n/out; done; touch runs/1/.infinityignore")
+    gather = "/bin/sh -c 'cat ../*/out'"
+    expect(grid.list_offers(gather, "cd runs/1"), [f"{grid.folder}/runs/2/out"])
+    expect(grid.list_offers("sh -c 'cat ../1/o*; rm -f ../*/none'", "cd runs/1"), [])
+    expect(grid.type(f"cd runs/1; {RUN} -q --no-project -i out -i ../2/out {gather}"), "1\n2\n")
+
+    grid.type("for n in $(seq 3 12); do mkdir runs/$n; echo $n >runs/$n/out; done")
+    expect(grid.list_offers(gather, "cd runs/1"), [f"{grid.folder}/runs"])
+    grid.answer("y", f"cd runs/1; {RUN} {gather}")
+    expect(grid.type(f"cd runs/1; {RUN} -q {gather} | sort -n").split(), [str(n) for n in range(1, 13)])
+
+    grid.type("mkdir -p ~/Downloads/sub; cd ~/Downloads; echo a >a.dat; echo b >b.dat; touch other")
+    expect(grid.list_offers("sh -c 'cat ../*.dat'", "cd ~/Downloads/sub"),
+           ["/home/owner/Downloads/a.dat", "/home/owner/Downloads/b.dat"])
+    grid.type("rm -r ~/Downloads")
+
+
+def pattern_in_a_cycle_of_links(grid):
+    grid.type("ln -s . ~/loop1; ln -s . ~/loop2")
+    grid.script("job.sh", f"echo ~/{'loop?/' * 35}none")
+    expect_message(grid, f"{RUN} ./job.sh", "only a part of")
+    grid.type("rm ~/loop?")
 
 
 def unprintable_outputs(grid):
@@ -284,5 +312,5 @@ if __name__ == "__main__":
                        markers, markers_of_the_wrong_kind, paths_that_are_never_offered, scratch_is_not_special, file_of_another_repository,
                        other_ways_to_name_a_path,
                        links_stay_links, retries_ask_too, unprintable_names, unprintable_outputs,
-                       pattern_sends_the_project, pattern_without_a_project, wait_for_several,
-                       parent_as_input, git_head]}, n_hosts=2)
+                       pattern_sends_the_project, pattern_without_a_project, pattern_in_a_parent,
+                       pattern_in_a_cycle_of_links, wait_for_several, parent_as_input, git_head]}, n_hosts=2)

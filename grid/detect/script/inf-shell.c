@@ -31,7 +31,8 @@
 #define UNKNOWN_ARGS "${" INF_SHELL_ARGS "}"
 #define REDIRECTION "^[0-9&]?(<>|[<>]&|>[>|]?|<)"
 /* Outside quotes, and not after a backslash. */
-#define HAS_WILDCARD "^(?:[^\\\\'\"*?[]|\\\\.|'[^']*+'|\"(?:[^\\\\\"]|\\\\.)*+\")*+[*?[]"
+#define HAS_UNQUOTED(set)                                                                          \
+  "^(?:[^\\\\'\"" set "]|\\\\.|'[^']*+'|\"(?:[^\\\\\"]|\\\\.)*+\")*+[" set "]"
 #define HAS_LATER_VARIABLE "[^\"'=:](?<!\\\\)[$`]|/\"?[$`]"
 
 typedef struct
@@ -86,6 +87,7 @@ struct _InfShell
   bool may_have_left; /* the current function or script, with `return` or `exit` */
   bool has_skipped_code;
   bool has_first_script;
+  bool may_hold_matches; /* variables, which then have the pattern in place of the files */
   bool is_incomplete;
 };
 
@@ -284,9 +286,14 @@ inf_shell_print (InfShell *self, const char *text)
 /* Adds @field, which the word @source has become, if a shell would replace it with files. Of an
  * assignment, it does so only with the elements of an array. */
 static void
-add_patterns (const char *source, const char *field, GPtrArray *patterns)
+add_patterns (InfShell *self, const char *source, const char *field, GPtrArray *patterns)
 {
-  if (!strpbrk (field, "*?[") || !inf_pattern_matches (HAS_WILDCARD, source))
+  if (!strpbrk (field, "*?[") || !inf_pattern_matches ("[*?]|\\[.+\\]", field))
+    return;
+  bool is_from_variable = !strpbrk (source, "*?[");
+  if (is_from_variable && self->may_hold_matches)
+    return;
+  if (!inf_pattern_matches (is_from_variable ? HAS_UNQUOTED ("$") : HAS_UNQUOTED ("*?["), source))
     return;
   bool is_assignment = inf_environment_is_variable (field);
   if (is_assignment && !strstr (source, INF_SHELL_SEPARATOR))
@@ -295,7 +302,10 @@ add_patterns (const char *source, const char *field, GPtrArray *patterns)
       = g_strsplit (is_assignment ? strchr (field, '=') + 1 : field, INF_SHELL_SEPARATOR, -1);
   for (char **value = values; *value; value++)
     if (strpbrk (*value, "*?[") && inf_shell_word_is_known (*value))
-      g_ptr_array_add (patterns, g_strdup (*value));
+      {
+        g_ptr_array_add (patterns, g_strdup (*value));
+        self->may_hold_matches |= !is_from_variable;
+      }
 }
 
 static void
@@ -316,7 +326,7 @@ add_fields (InfShell *self, const char *source, GPtrArray *fields, GPtrArray *co
         }
       if (!inf_shell_word_is_known (source) && inf_pattern_matches (HAS_LATER_VARIABLE, source))
         g_ptr_array_add (computed, g_strdup (fields->pdata[i]));
-      add_patterns (source, fields->pdata[i], patterns);
+      add_patterns (self, source, fields->pdata[i], patterns);
     }
 }
 

@@ -25,7 +25,7 @@ typedef enum
  * @argv: points into @words, and may be empty
  * @files: the targets of its redirections
  * @computed: those of @words and @files that have a variable after their start
- * @patterns: those of @words and @files that have a wildcard without quotes, and no unknown part
+ * @patterns: those of @words and @files that a shell would match with files, if they are known
  * @input: (nullable): the one of @files after "<"
  * @dir: its absolute working directory, unless that is not known
  * @file: (nullable): the script that contains it; %NULL for the job's command line

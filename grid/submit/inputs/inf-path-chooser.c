@@ -408,6 +408,17 @@ gets_file (const char *real, gpointer user_data)
   return is_input (user_data, real) || is_in_match (user_data, real);
 }
 
+static gboolean
+may_offer (const char *real, gpointer user_data)
+{
+  const Chooser *self = user_data;
+  const InfMention mention = { (char *)real, INF_NAMED_IN_SCRIPT };
+
+  return inf_job_spec_may_ask (self->spec) && !is_searched (self, real)
+         && !is_approved_software (self, real)
+         && inf_mention_may_be_offered (&mention, real, self->spec, self->findings);
+}
+
 static void
 consider_all (Chooser *self, const GPtrArray *mentions, gboolean is_final)
 {
@@ -469,13 +480,13 @@ consider_mentions (Chooser *self, gboolean is_final)
   InfInputNames *names = self->names;
   guint n_before = self->chosen->len;
 
-  inf_input_names_read_calls (names, gets_file, self);
+  inf_input_names_read_calls (names, gets_file, may_offer, self);
   for (guint i = 0; i < MAX_READINGS; i++)
     {
       self->n_scripts = 0;
       consider_all (self, inf_input_names_get_mentions (names), FALSE);
       consider_all (self, inf_input_names_get_guesses (names), FALSE);
-      if (!inf_input_names_read_calls (names, gets_file, self))
+      if (!inf_input_names_read_calls (names, gets_file, may_offer, self))
         break;
     }
   if (!is_final)

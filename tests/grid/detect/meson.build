@@ -1,5 +1,5 @@
-foreach name : ['inf-hash-cache', 'inf-learned-software', 'inf-replay', 'inf-script-scan',
-                'inf-script-survey']
+foreach name : ['inf-bounded-glob', 'inf-hash-cache', 'inf-learned-software', 'inf-replay',
+                'inf-script-scan', 'inf-script-survey']
   test(name,
     executable('test-' + name, 'test-' + name + '.c', dependencies: grid_detect_dep),
     suite: 'unit', protocol: 'tap', env: software_test_env, timeout: 90, depends: infinity_sandbox)

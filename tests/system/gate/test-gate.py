@@ -63,7 +63,7 @@ def approved_files_pass(grid):
     _, enter = prepare(grid)
     grid.type(f"{enter}; mkdir ../data; echo fine >../data/a; infinity places add ../data")
     path = f"{HOME}/{grid.folder.name}/data/a"
-    for scanner, command in ("input", "cat extra"), ("software", "sh -c 'cat ../dat?/?'"):
+    for scanner, command in ("input", "cat extra"), ("software", "sh -c 'cat ../$(echo DATA | tr A-Z a-z)/a'"):
         add_fault(grid, scanner, path)
         expect(grid.type(f"{enter}; infinity run -q -H elm {command}"), "fine\n")
     grid.type(f"{enter}; infinity places remove ../data")
