@@ -590,8 +590,8 @@ guess_matches (const Reading *reading, const char *dir, char **matches)
     }
 }
 
-/* Every job has its home directory, its working directory and the parents of that, but with only
- * some of their entries. So a @pattern for those would silently match fewer files. */
+/* A job has only some entries of the home directory, the working directory and its parents. So a
+ * @pattern in one of those would silently match fewer files. */
 static void
 add_pattern (Reading *reading, const char *pattern)
 {
